@@ -1,8 +1,8 @@
 #include "sim/worlds.hpp"
 
-#include "sim/accidents/run.hpp"
 #include "sim/agents/run.hpp"
 #include "sim/allocations/run.hpp"
+#include "sim/grid/run.hpp"
 #include "sim/load/run.hpp"
 #include "sim/messages/run.hpp"
 #include "sim/nodes/run.hpp"
@@ -48,7 +48,7 @@ const std::vector<world>& worlds() {
       {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count), &run_replicas},
       {"takeover", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count_with_arbiter),
        &run_takeover},
-      {"accidents", "programs deployed", accidents::sabotage_names(), &accidents::run_seed},
+      {"grid", "changes answered", grid::sabotage_names(), &grid::run_seed},
       {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotage_count), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},

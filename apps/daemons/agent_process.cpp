@@ -37,7 +37,6 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
       directory_{settings.data_directory},
       settings_{*settings.agent},
       collocated_{collocated},
-      knows_grid_{node.knows_grid()},
       log_{log},
       driver_{driver_options_of(settings),
               {log, std::bind_front(&node_driver::send_for_agent, &node),
@@ -61,7 +60,7 @@ agent_process::~agent_process() {
 result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
                                  std::function<void()> on_address_lost, os::passed_sockets inherited) {
   inherited_ = std::move(inherited);
-  if (auto opened = driver_.open(knows_grid_); !opened) return opened;
+  if (auto opened = driver_.open(); !opened) return opened;
   machine_.emplace(agent_runtime::machine_watch::subjects{settings_.address, directory_, std::move(on_address_lost)},
                    driver_, log_);
   auto http = start_http(settings_.http, /*certificate=*/nullptr);
@@ -105,6 +104,11 @@ result<std::unique_ptr<os::http_server>> agent_process::start_http(const config:
   auto pages = collocated_ != nullptr ? collocated_->pages() : console_pages();
   pages.erase("/metrics");  // the door asks who calls
   pages.try_emplace("/health", [this] { return health(); });
+  pages.try_emplace("/health?writable", [this] {
+    auto answer = health();
+    if (!driver_.current()->picture.knows_master) answer.status = 503;
+    return answer;
+  });
   return os::http_server::start(
       {.host = wanted.host, .port = wanted.port, .certificate = certificate, .inherited = &inherited_},
       std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) { door_.take(exchange, uses_tls); });

@@ -45,7 +45,6 @@ class agent_process {
   const std::filesystem::path directory_;
   const config::agent_settings& settings_;
   registry_process* const collocated_;
-  const bool knows_grid_;
   event_log& log_;
   os::passed_sockets inherited_;  ///< only during `open`
   agent_runtime::agent_driver driver_;

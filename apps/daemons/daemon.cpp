@@ -132,6 +132,8 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
     if (!writes_to_log || !logs_to_standard_error) print_error(description.program, reason);
   }
+  // A daemon that ends by itself has crashed. Its programs go on, and its next process adopts them.
+  if (opened && !reason.empty() && !wants_reload && !wants_stop) (void)process->hand_over();
   process.reset();
   if (reason.empty()) log.write(event{severity::info, "stopped"}.with(description.kind, description.name));
   return reason.empty() ? 0 : 1;

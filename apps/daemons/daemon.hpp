@@ -66,7 +66,7 @@ class daemon_process {
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void start() = 0;
-  /// Before a reload: ends what must end cleanly. The object is then replaced with the process, and not destroyed.
+  /// Before a reload, or after a failure: ends what must end cleanly, and leaves a node's servers running.
   [[nodiscard]] virtual os::passed_sockets hand_over() { return {}; }
   /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;

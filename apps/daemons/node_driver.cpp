@@ -6,7 +6,6 @@
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/node/processes/machine.hpp"
-#include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/grid/registry/probes/check_warnings.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
@@ -64,38 +63,25 @@ result<void> node_driver::open() {
                                      .output_lost = on_output_lost});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
-  return load_grid();
+  return recall();
 }
 
-result<void> node_driver::load_grid() {
-  auto stored = host_->files().read_grid().and_then(node_protocol::decode_known_grid);
-  if (!stored && stored.error().code == errc::not_found) return {};
-  // A node that has forgotten its grid follows any other, and stops the servers which that one lacks.
-  if (!stored && stored.error().code == errc::io_error) return fail(stored.error());
-  if (stored && !grid_node::names_another_grid(locator_addresses_of(settings_), *stored)) {
-    grid_ = *std::move(stored);
-    database_ = std::make_shared<const uuid>(grid_->database);
-    return {};
+result<void> node_driver::recall() {
+  const auto& files = host_->files();
+  auto found = grid_node::recall(files.read_grid(), files.read_plans(), locator_addresses_of(settings_));
+  if (!found) return fail(found.error());
+  found_ = *std::move(found);
+  for (const auto& entry : found_.events) log_.write(entry);
+  if (found_.grid) {
+    view_ = std::make_shared<const grid_node::grid_view>(
+        grid_node::grid_view{.database = found_.grid->database, .known_replicas = found_.grid->replicas.size()});
   }
-  log_.write(event{severity::warning, "grid_forgotten"}.with(
-      "message", stored ? fmt::format("the locator names no known replica of database {}", stored->database)
-                        : "the file muster/grid cannot be read: " + stored.error().message));
-  return stored ? host_->files().forget_grid() : result<void>{};
-}
-
-std::vector<descriptor::server_plan> node_driver::load_plans() const {
-  auto stored = host_->files().read_plans().and_then(node_protocol::decode_stored_plans);
-  if (stored && grid_ && stored->database == grid_->database) return std::move(stored->servers);
-  if (!stored && stored.error().code != errc::not_found) {
-    log_.write(event{severity::warning, "plans_not_stored"}.with(
-        "message", "the file muster/plans cannot be read: " + stored.error().message));
-  }
-  return {};
+  return found_.leaves_grid ? files.forget_grid() : result<void>{};
 }
 
 void node_driver::add_known_locators(const Ice::CommunicatorPtr& communicator) {
-  if (!grid_) return;
-  for (const auto& replica : grid_->replicas) {
+  if (!found_.grid) return;
+  for (const auto& replica : found_.grid->replicas) {
     const auto client = ice::to_proxy(communicator, replica.client.content()).value_or(nullptr);
     if (client) search_->add(client->ice_identity({"Locator", settings_.instance_name}), grid_node::found_by::hearsay);
   }
@@ -121,10 +107,10 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .is_drained = was_drained(),
           .is_agent = agent_.has_value(),
           .runs_programs = settings_.runs_programs,
-          .grid = grid_,
+          .grid = found_.grid,
           .locator_addresses = locator_addresses_of(settings_),
           .starts_without_replica = settings_.starts_without_replica && settings_.runs_programs,
-          .stored_plans = load_plans()};
+          .stored_plans = found_.plans};
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
@@ -157,6 +143,9 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
 void node_driver::apply_effects() {
   if (core_->has_stopped()) return;
   auto effects = core_->poll_ready(strand_.now());
+  if (auto view = core_->view(); view != *view_.load()) {
+    view_ = std::make_shared<const grid_node::grid_view>(std::move(view));
+  }
   for (const auto& entry : effects.events) log_.write(entry);
   for (auto& record : effects.records) host_->store(std::move(record));
   for (auto& action : effects.actions) perform(std::move(action));
@@ -188,8 +177,6 @@ void node_driver::serve_local_locator(grid_node::ready& effects) {
     }
   }
   if (!effects.own_objects.empty()) local_locator_->note_objects(std::move(effects.own_objects));
-  const std::lock_guard lock{replicas_mutex_};
-  replicas_ = core_->replicas();
 }
 
 local_locator::node_access node_driver::access() {
@@ -205,18 +192,20 @@ local_locator::node_access node_driver::access() {
 }
 
 std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std::string_view preferred) {
-  const std::lock_guard lock{replicas_mutex_};
-  // Each node has its own order, which spreads the nodes over the replicas.
-  std::ranges::sort(replicas_, {}, [&](const auto& replica) {
-    return std::pair{replica.name != preferred, std::hash<std::string>{}(settings_.name + replica.name)};
+  auto replicas = view()->replicas;
+  // Each node has its own order among equals, which spreads the nodes over the replicas.
+  std::ranges::sort(replicas, {}, [&](const grid_node::replica_contact& replica) {
+    const auto& name = replica.address.name;
+    return std::tuple{replica.is_outdated, replica.is_silent, name != preferred,
+                      std::hash<std::string>{}(settings_.name + name)};
   });
   std::vector<std::shared_ptr<Ice::LocatorPrx>> out;
   std::set<std::string> connected;
-  for (const auto& replica : replicas_) {
-    const auto& endpoints = *connected.insert(catalog::endpoints_text(replica.internal.view())).first;
+  for (const auto& replica : replicas) {
+    const auto& endpoints = *connected.insert(catalog::endpoints_text(replica.address.internal.view())).first;
     if (auto locator = search_->locator_of(endpoints)) out.push_back(std::move(locator));
   }
-  if (out.size() < replicas_.size() && os::now() >= next_locator_search_) {
+  if (out.size() < replicas.size() && os::now() >= next_locator_search_) {
     next_locator_search_ = os::now() + std::chrono::seconds{1};
     search_->ask(connected);
   }
@@ -235,9 +224,6 @@ void node_driver::close_for_agent(node_protocol::link_id link) {
 }
 
 void node_driver::perform(grid_node::host_action action) {
-  if (const auto* grid = std::get_if<grid_node::store_grid>(&action.content)) {
-    database_ = std::make_shared<const uuid>(node_protocol::decode_known_grid(grid->content).value().database);
-  }
   const bool runs_program = std::holds_alternative<grid_node::install_server>(action.content) ||
                             std::holds_alternative<grid_node::spawn_process>(action.content);
   if (settings_.runs_programs || !runs_program) return host_->perform(std::move(action));

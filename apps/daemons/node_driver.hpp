@@ -5,7 +5,6 @@
 #include <future>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -18,6 +17,7 @@
 #include "muster/grid/local_locator/server.hpp"
 #include "muster/grid/node/node.hpp"
 #include "muster/grid/node/processes/server_host.hpp"
+#include "muster/grid/node/recollection.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
 #include "muster/grid/registry/probes/condition_watch.hpp"
 #include "muster/os/strand.hpp"
@@ -48,9 +48,9 @@ class node_driver {
   void share_with_agent(agent_inputs inputs) { agent_ = std::move(inputs); }
   /// As `open` has found them.
   [[nodiscard]] bool was_drained() const { return host_->files().was_drained; }
-  [[nodiscard]] bool knows_grid() const noexcept { return grid_.has_value(); }
-  /// The id of the grid's database, or none. Any thread may call it.
-  [[nodiscard]] uuid database() const { return *database_.load(); }
+  /// The machine's picture of its grid. Never null. Any thread may call it.
+  [[nodiscard]] std::shared_ptr<const grid_node::grid_view> view() const { return view_.load(); }
+  [[nodiscard]] uuid database() const { return view()->database; }
   /// After `open`.
   [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }
   /// These act on a session that the agent has heard of. Any thread may call them.
@@ -62,7 +62,7 @@ class node_driver {
   }
   /// After `start`.
   [[nodiscard]] local_locator::node_access access();
-  /// The locators of the replicas with which the node has sessions. Any thread may call it after `start`.
+  /// The locators of the replicas with which the node has sessions. Only the local locator calls it.
   [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> replica_locators(std::string_view preferred);
   /// Returns a function for `node::handle_grid_changed`. Any thread may call it while the driver exists.
   [[nodiscard]] std::function<void(uuid)> grid_changer();
@@ -80,10 +80,9 @@ class node_driver {
   template <typename Handle>
   auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
-  [[nodiscard]] result<void> load_grid();
+  [[nodiscard]] result<void> recall();
   /// The configured replicas may be down, or have lost their data.
   void add_known_locators(const Ice::CommunicatorPtr& communicator);
-  [[nodiscard]] std::vector<descriptor::server_plan> load_plans() const;
   void apply_effects();
   void serve_local_locator(grid_node::ready& effects);
   void end_with(void (grid_node::node::*last_input)(instant));
@@ -106,13 +105,11 @@ class node_driver {
   local_locator::server* local_locator_{nullptr};
   std::map<std::uint64_t, std::function<void(const result<void>&)>> local_requests_;
   std::uint64_t last_local_request_{0};
-  std::mutex replicas_mutex_;
-  std::vector<node_protocol::replica_address> replicas_;  ///< as the core has last listed them
   instant next_locator_search_{};
 
   prng random_;
-  std::optional<node_protocol::known_grid> grid_;  ///< as it was found at the start
-  std::atomic<std::shared_ptr<const uuid>> database_{std::make_shared<const uuid>()};
+  grid_node::recollection found_;
+  std::atomic<std::shared_ptr<const grid_node::grid_view>> view_{std::make_shared<const grid_node::grid_view>()};
   std::optional<grid_node::node> core_;
   /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
   std::vector<task> early_inputs_;

@@ -15,6 +15,7 @@
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
+#include "muster/grid/registry/probes/disk_probe.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -29,6 +30,7 @@ namespace {
 constexpr std::chrono::seconds install_timeout{3};
 constexpr std::chrono::seconds own_replica_timeout{1};
 constexpr std::chrono::seconds deploy_retry_delay{1};
+constexpr std::chrono::seconds replica_retry_delay{30};
 
 /// Fails if this program could not read what the running one has stored. A damaged state file does not count, because
 /// a start goes on without it.
@@ -119,8 +121,7 @@ result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
                                              .instance_name = settings_.instance_name,
                                              .directory = std::filesystem::path{settings_.data_directory} / "muster",
                                              .checks_callers = uses_tls,
-                                             .knows_grid = driver_.knows_grid(),
-                                             .database = std::bind_front(&node_driver::database, &driver_)},
+                                             .grid = std::bind_front(&node_driver::view, &driver_)},
                                             inherited, log_);
   if (!opened) return fail(opened.error().code, "Muster.Node.Locator.Endpoint: {}", opened.error().message);
   locator_ = *std::move(opened);
@@ -165,13 +166,31 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
   return {};
 }
 
+// The replica's first write would end the process again. But a grid's only replica still answers lookups until then.
+result<void> node_process::check_replica_disk() const {
+  if (!settings_.agent || driver_.view()->known_replicas < 2) return {};
+  const node_protocol::daemon_condition found{.disk_warning = probes::check_writing(settings_.registry->database.path)};
+  return found.has_failing_disk() ? fail(errc::io_error, "{}", found.disk_warning) : result<void>{};
+}
+
 result<void> node_process::open_registry() {
   if (!settings_.registry) {
     return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   }
-  registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
-  registry_->on_other_database(driver_.grid_changer());
-  return registry_->open([this] { lifetime_.reach(registry_ready_); });
+  auto opened = check_replica_disk().and_then([this] {
+    registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
+    registry_->on_other_database(driver_.grid_changer());
+    return registry_->open([this] { lifetime_.reach(registry_ready_); });
+  });
+  const bool has_programs_to_run = settings_.agent && !driver_.database().is_none();
+  if (opened || opened.error().code != errc::io_error || !has_programs_to_run) return opened;
+  // A failing disk harms only its own storage. The agent ends later, so that its next start tries the replica again.
+  registry_.reset();
+  const auto& reason = opened.error().message;
+  log_.write(event{severity::error, "replica_not_started"}.with("message", reason));
+  auto& timer = replica_retry_.emplace(os::strand::options{.name = "replica retry"});
+  timer.at(timer.now() + replica_retry_delay, [this, reason] { lifetime_.end(reason); });
+  return {};
 }
 
 result<void> node_process::read_accounts() {

@@ -47,6 +47,7 @@ class node_process final : public daemon_process {
   void deploy();
   [[nodiscard]] result<void> open_local_locator(os::passed_sockets& inherited);
   void start_local_locator();
+  [[nodiscard]] result<void> check_replica_disk() const;
   [[nodiscard]] result<void> open_registry();
   [[nodiscard]] result<void> open_agent(os::passed_sockets inherited);
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
@@ -75,6 +76,7 @@ class node_process final : public daemon_process {
   std::optional<agent_process> agent_;
   Ice::CommunicatorPtr communicator_;
   ice::server_calls::accounts users_;
+  std::optional<os::strand> replica_retry_;  ///< only if the replica's disk has failed at the start
 };
 
 /// Before a reload: fails if a new process would refuse this configuration.

@@ -314,7 +314,7 @@ void replica_core::pass_role_on() {
   await_stop_step(
       [this](const std::function<void()>& done) {
         // The first choice may have fallen silent just now.
-        service_->hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
+        service_->roles().hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
           if (!outcome) {
             log_.write(event{severity::warning, "handover_failed"}.with("message", outcome.error().message));
           }
@@ -426,9 +426,7 @@ void registry_process::start() {
   }
   core_->start();
   auto& service = core_->service();
-  if (auto* port = core_->arbiter()) {
-    successor_.emplace(service, *port, setup_.settings.replication.takeover_timeout / 5);
-  }
+  stall_.emplace(service, core_->arbiter(), setup_.settings.replication.takeover_timeout / 5);
   front_ends_->start();
   condition_.emplace(
       probes::condition_watch::subjects{

@@ -27,7 +27,7 @@
 #include "muster/grid/ice/replicas/replica_transport.hpp"
 #include "muster/grid/registry/probes/condition_watch.hpp"
 #include "muster/grid/registry/probes/service_prober.hpp"
-#include "muster/grid/registry/probes/successor_watch.hpp"
+#include "muster/grid/registry/probes/stall_thread.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
@@ -198,7 +198,7 @@ class registry_process final : public daemon_process {
   replica_setup setup_;
   std::optional<replica_storage> storage_;
   std::optional<replica_core> core_;
-  std::optional<probes::successor_watch> successor_;
+  std::optional<probes::stall_thread> stall_;
   std::optional<probes::condition_watch> condition_;
   std::optional<replica_front_ends> front_ends_;
   std::unique_ptr<ice::import_keeper> import_;

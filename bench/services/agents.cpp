@@ -169,7 +169,7 @@ class fleet {
     for (auto& happened : effects.for_agent) pass_to_agent(one, std::move(happened));
   }
 
-  /// Updates of services count only as signs of life. An agent never answers them, and to mirror them for thousands of
+  /// Updates of services are dropped. An agent never answers them, and to mirror them for thousands of
   /// agents takes gigabytes and makes the thread miss pings.
   void pass_to_agent(machine& one, agents::session_event happened) {
     using enum agents::session_event::kind;
@@ -178,7 +178,7 @@ class fleet {
       const auto* update = message ? std::get_if<agents::stamped_update>(&*message) : nullptr;
       if (update != nullptr && update->update.is_whole) count_topic(one);
       const bool is_outline = message && std::holds_alternative<agents::outline_update>(*message);
-      if (update != nullptr || is_outline) happened.what = pinged;
+      if (update != nullptr || is_outline) return;
     }
     one.agent.handle_session(happened, os::now());
   }

@@ -723,6 +723,9 @@ components:
         term: {type: [integer, "null"]}
         lag: {type: [integer, "null"]}
         takeover: {type: string, enum: [manual, in_sync, not_in_sync, paused, unknown]}
+        unasked:
+          type: boolean
+          description: Only for a missing replica that this master could not ask at its promotion or start.
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
         url: {type: [string, "null"]}

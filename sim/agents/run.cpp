@@ -163,11 +163,9 @@ class simulation {
   }
 
   void receive(side where, std::size_t index, const session_event& happened) {
-    if (happened.what != session_event::kind::pinged) {
-      constexpr std::array kinds{"opened", "data", "pinged", "silent", "responsive", "closed"};
-      log_.line(clock_.now(), name_of(where, index), "<- {} {} {}", happened.peer,
-                kinds.at(static_cast<std::size_t>(happened.what)), happened.content.size());
-    }
+    constexpr std::array kinds{"opened", "data", "silent", "responsive", "outdated", "believed", "closed"};
+    log_.line(clock_.now(), name_of(where, index), "<- {} {} {}", happened.peer,
+              kinds.at(static_cast<std::size_t>(happened.what)), happened.content.size());
     if (where == at_agent) return input_for(index).handle_session(sabotaged(happened), clock_.now());
     if (defect_ == sabotage::hides_silence && happened.what == session_event::kind::silent) return;
     replicas_[index].hub->handle_session(happened, clock_.now());

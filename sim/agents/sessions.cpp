@@ -78,10 +78,8 @@ void sessions::tick(std::size_t route_index) {
       if (one.is_open.at(where) && clock_.now() >= one.heard_at.at(where) + timeout_) close(number, where);
     }
     if (!one.is_open[at_replica]) continue;
-    if (clock_.now() > one.heard_at[at_replica] + 3 * ping_interval && !std::exchange(one.is_silent, true)) {
-      tell(number, at_replica, event_kind::silent);
-    }
-    post(number, at_agent, {event_kind::pinged});
+    if (clock_.now() > one.heard_at[at_replica] + 3 * ping_interval) note_silence(number, at_replica);
+    post(number, at_agent, /*sent=*/{});
   }
   if (std::ranges::none_of(numbers, [this](auto number) { return connections_[number].is_open[at_agent]; })) {
     connect(route_index);
@@ -99,6 +97,18 @@ void sessions::connect(std::size_t route_index) {
   connections_.push_back({.route_index = route_index, .heard_at = {clock_.now(), clock_.now()}});
   in_use_[route_index].push_back(number);
   tell(number, at_agent, event_kind::opened);
+  await_silence(number);
+}
+
+void sessions::note_silence(std::size_t number, side where) {
+  if (!std::exchange(connections_[number].hears_silence.at(where), true)) tell(number, where, event_kind::silent);
+}
+
+void sessions::await_silence(std::size_t number) {
+  clock_.after(node_protocol::replica_silence_max, [this, number, heard_at = clock_.now()] {
+    const auto& one = connections_[number];
+    if (one.is_open[at_agent] && one.heard_at[at_agent] == heard_at) note_silence(number, at_agent);
+  });
 }
 
 void sessions::close(std::size_t number, side where) {
@@ -126,12 +136,11 @@ void sessions::deliver(std::size_t number, side to) {
     }
     one.heard_at.at(to) = clock_.now();
     one.is_open.at(to) = what != event_kind::closed;
-    if (to == at_replica && what == event_kind::pinged) {
-      if (std::exchange(one.is_silent, false)) tell(number, to, event_kind::responsive);
-      continue;
-    }
-    if (what == event_kind::pinged) post(number, at_replica, {event_kind::pinged});
-    tell(number, to, what, std::move(content));
+    const bool ends_silence = one.is_open.at(to) && (to == at_agent || !what);
+    if (ends_silence && std::exchange(one.hears_silence.at(to), false)) tell(number, to, event_kind::responsive);
+    if (to == at_agent) await_silence(number);
+    if (to == at_agent && !what) post(number, at_replica, /*sent=*/{});
+    if (what) tell(number, to, *what, std::move(content));
   }
 }
 

@@ -56,7 +56,7 @@ class sessions {
 
  private:
   struct packet {
-    session_event::kind what;  ///< `pinged` is also the answer to a ping
+    std::optional<session_event::kind> what{};  ///< nothing for a ping, and for its answer
     bytes content{};
   };
   struct connection {
@@ -64,7 +64,7 @@ class sessions {
     std::array<bool, 2> is_open{true, true};
     std::array<instant, 2> heard_at{};
     std::array<std::deque<packet>, 2> towards{};
-    bool is_silent{false};
+    std::array<bool, 2> hears_silence{};
   };
 
   [[nodiscard]] std::size_t index_at(side where, std::size_t route_index) const;
@@ -73,6 +73,9 @@ class sessions {
   void close(std::size_t number, side where);
   void post(std::size_t number, side to, packet sent);
   void deliver(std::size_t number, side to);
+  void note_silence(std::size_t number, side where);
+  /// Does what an agent's node does at each message.
+  void await_silence(std::size_t number);
   void tell(std::size_t number, side where, session_event::kind what, bytes content = {});
 
   scheduler& clock_;

@@ -406,7 +406,9 @@ bool checker::may_be_refused(node_index slave, node_index master) const {
   if (slave_history.database != master_history.database) return true;
   const serial fork = fork_point(slave_history, master_history);
   if (slave_history.replicated > fork) return true;
-  if (slave_history.last > fork && is_copy_beside(master_history, slave_history)) return true;
+  if (slave_history.last > fork && compare(slave_history, master_history).copy == replication::copy_side::other) {
+    return true;
+  }
   // Before the slave drops its changes after `fork`, it must save them to a file. If it has already trimmed some of
   // them from its log, it cannot do so, and only an operator can resolve the conflict.
   const auto* replica = nodes_[slave]->replica();

@@ -8,7 +8,7 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/grid/catalog/state.hpp"
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/shared_bytes.hpp"
 #include "sim/replicas/network.hpp"
 

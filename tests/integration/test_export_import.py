@@ -1,6 +1,7 @@
 """`muster db export` and `muster db import`: transfers as JSON text, and transfers to and from stock IceGrid."""
 
 import json
+import shutil
 import unittest
 from pathlib import Path
 from typing import Any
@@ -146,6 +147,21 @@ class TextTest(TransferTest):
         self.grid.admin().startServer("after")
         slave.stop()
         self.assertIn("of a slave", muster("db", "import", "--replace", self.file, slave.database, status=1))
+
+    def test_a_slave_can_copy_a_master_that_was_rebuilt_in_a_new_directory(self) -> None:
+        self.master.start()
+        slave = self.grid.add("slave").start()
+        objects.add(self.master, "kept")
+        text = self.export()
+        slave.stop()
+        self.master.stop()
+        shutil.rmtree(self.master.database)
+        self.import_text(text)
+        self.master.start()
+        slave.start("--initdb-from-replica", "Master")
+        objects.wait_active_slaves(self.master, 1)
+        objects.add(self.master, "later")
+        self.assertCountEqual(objects.object_names(slave), ["kept", "later"])
 
     def test_a_new_slave_copies_an_import_and_can_be_promoted(self) -> None:
         self.import_text(EXAMPLE.replace("\n", "\r\n"), encoding="utf-8-sig")

@@ -31,7 +31,7 @@ class LostTokenTest(unittest.TestCase):
     def deploy_on(self, master: AgentProcess, machines: list[AgentProcess]) -> None:
         for machine in machines:
             name = f"on-{machine.name}"
-            text = APPLICATION.format(name=name, pid=os.getpid()).replace('name="n"', f'name="{machine.name}"')
+            text = APPLICATION.format(name=name, node=machine.name, pid=os.getpid())
             (self.folder / "app.xml").write_text(text)
             master.muster("app", "add", self.folder / "app.xml", "--wait")
             self.pids[machine.name] = int(master.api().get(f"/servers/{name}-1")["pid"])

@@ -52,8 +52,7 @@ class RestoredServerTest(FoundedGridTest):
         self.founder.start("--force")
         wait_until(lambda: self.slave.muster("replicas", "promote", "b", token=self.token), "b is the master")
         self.founder.reload()
-        roles = {replica["name"]: replica["role"] for replica in self.founder.api().get("/replicas")}
-        self.assertEqual(roles, {"a": "slave", "b": "master"})
+        self.wait_roles(self.founder, a="slave", b="master")
 
     def test_a_forced_start_on_a_backup_writes_a_token(self):
         for machine in (self.founder, self.slave):

@@ -1,18 +1,15 @@
 """A slave takes over when the master or the arbiter fails, and no acknowledged change is lost."""
 
-import fcntl
-import os
 import unittest
 from pathlib import Path
 
+from support.bad_disk import hang_disk, with_bad_disk
 from support.commands import muster
 from support.descriptors import server
 from support.grid import wait_until
 from support.ice_client import IceGrid, communicator
 from support.takeover import (HASTY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, PartitionedTakeoverTest, TakeoverTest,
                               changes_on, last_takeover)
-
-HUNG_DISK = Path(os.environ["MUSTER_BUILD"], "tests", "libmuster_hung_disk.so")
 
 
 class LostMasterTest(TakeoverTest):
@@ -58,13 +55,10 @@ class LostMasterTest(TakeoverTest):
 
     def test_a_master_whose_disk_hangs_loses_its_role(self):
         for replica in self.add_replicas(HASTY | ONE_SLAVE):
-            replica.start(wait=False, env={
-                "LD_PRELOAD": HUNG_DISK, "HUNG_DISK_TRIGGER": Path(replica.directory, "hang"),
-                "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
+            replica.start(wait=False, env=with_bad_disk(replica))
         self.start_load()
         master, *slaves = self.settle()
-        trigger = self.enterContext(Path(master.directory, "hang").open("w"))
-        fcntl.flock(trigger, fcntl.LOCK_EX)
+        trigger = self.enterContext(hang_disk(master))
         self.settle(*slaves)
         self.assertTrue(changes_on(master), "it still answers lookups")
         wait_until(lambda: master.health()["status"] == "not serving", "its health tells")
@@ -76,6 +70,13 @@ class LostMasterTest(TakeoverTest):
         trigger.close()
         self.wait_progress()
         self.settle()
+
+    def test_an_idle_master_whose_disk_hangs_does_not_keep_its_role(self):
+        for replica in self.add_replicas(HASTY):
+            replica.start(wait=False, env=with_bad_disk(replica))
+        master, *_ = self.settle()
+        with hang_disk(master):
+            wait_until(lambda: self.listed()[0] != master.name, "a slave has taken over")
 
 
 class PartitionTest(PartitionedTakeoverTest):

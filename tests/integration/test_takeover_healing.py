@@ -6,8 +6,10 @@ import time
 import unittest
 from pathlib import Path
 
+from support.commands import muster
 from support.grid import INSTANCE, PATIENCE_S, wait_until
-from support.takeover import KEY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, TIMEOUT_MS, TakeoverTest, last_takeover
+from support.takeover import (KEY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, TIMEOUT_MS, TakeoverTest, changes_on,
+                              last_takeover)
 
 # A limit on the size of files has the same effect as a full disk.
 FULL_AT_2_MIB = ("prlimit", "--fsize=2097152", "env", "--ignore-signal=XFSZ")
@@ -55,6 +57,32 @@ class DiskTest(TakeoverTest):
         self.wait_trouble(master, "only a replica in sync")
         self.assertEqual(self.takeover_column(master)[master.name], "not_in_sync")
         self.start_all()
+
+
+class RestoreTest(TakeoverTest):
+    def test_a_restore_succeeded_and_restored_nothing(self):
+        master, *slaves = self.found(PATIENT_WITH_PEERS)
+        backup, kept = self.grid.scratch / "backup", set(self.acknowledged)
+        muster("db", "backup", master.database, backup)
+        unwanted = wait_until(lambda: self.try_change(master), "a later change is acknowledged")
+
+        self.command("pause")
+        master.stop()
+        shutil.rmtree(master.database)
+        muster("db", "restore", backup, master.database)
+        master.start("--force", wait=False)
+        self.assertEqual(master.wait_end(), 1)
+        self.assertIn("muster replicas pause", master.log())
+        master.start(wait=False)
+        self.command("promote", "--force", master.name)
+        for slave in slaves:
+            slave.stop()
+            slave.start("--initdb-from-replica", master.name, wait=False)
+        self.command("resume")
+
+        self.acknowledged = kept
+        for replica in self.settle():
+            self.assertNotIn(unwanted, changes_on(replica))
 
 
 class EmptyReplicaTest(TakeoverTest):

@@ -1,6 +1,7 @@
 """Agents and commands of the released version beside those of this build, and an agent's folder across the upgrade."""
 
 import json
+import os
 import signal
 import unittest
 from pathlib import Path
@@ -262,6 +263,20 @@ class GoingBackTest(AgentsTest):
             self.assertEqual(agent.stop(), 0)
             agent.start()
             self.wait_health({"n/w": "passing"}, "web")
+
+
+class PromotionTest(AgentsTest):
+    def test_a_promotion_without_force_does_not_stop_the_program_of_a_released_node(self):
+        self.start_pair(MUSTER, RELEASED)
+        slave = self.add("b", MUSTER, "--server", self.server).start()
+        self.agent.wait_log("event=session_opened replica=b")
+        slave.stop()
+        self.command_of(MUSTER, "run", "late", "--on", "n", "--check", "none", "--", "/usr/bin/tail", "-f",
+                        f"--pid={os.getpid()}", "/dev/null")
+        self.server.kill()
+        slave.start(wait=False).wait_log("event=no_master")
+        refusal = slave.muster("replicas", "promote", "b", token=self.server.token, status=1)
+        self.assertRegex(refusal, "server 'late-1', which node 'n' runs; .* --force")
 
 
 class ServerOf030Test(ReleasedServerTest):

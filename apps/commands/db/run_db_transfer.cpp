@@ -7,7 +7,6 @@
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/config/endpoint_text.hpp"
-#include "muster/grid/catalog/row_cursor.hpp"
 #include "muster/grid/catalog/transfer/text_format.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
@@ -15,6 +14,7 @@
 #include "muster/grid/ice/admin/data_transfer.hpp"
 #include "muster/grid/ice/move/import_notes.hpp"
 #include "muster/grid/registry/database_content.hpp"
+#include "muster/grid/registry/import_commit.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
 #include "muster/grid/replication/store/reader_process.hpp"
@@ -152,29 +152,6 @@ result<transfer::registry_data> read_source(const config::import_database& comma
   return data;
 }
 
-/// Builds the commit that replaces the content of the database. Like a new master, the import begins a new term.
-/// The imported data is not in the replication log, so the slaves must catch up from a snapshot.
-replication::commit make_replacement_commit(replication::durable_meta meta, const transfer::validated_data& imported) {
-  auto& history = meta.history;
-  if (!history.has_database()) history.database = os::random_uuid();
-  const auto first = replication::next(history.last);
-  history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
-  // The key of a new row is the serial number of the change that adds it. Advance the serial number past the imported
-  // keys, so that later rows do not reuse them.
-  history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
-  meta.last_role = replication::role::master;
-  meta.previous_terms.reset();
-  meta.disk = {};  // the master then adopts its arbiter anew
-
-  replication::commit commit;
-  commit.operation = replication::commit::kind::replacement_swap;
-  commit.replacement_begins = true;
-  commit.meta = replication::encode(meta);
-  catalog::row_cursor rows{imported.state};
-  while (auto row = rows.next()) commit.rows.push_back({row->table, row->key, std::move(row->value)});
-  return commit;
-}
-
 /// Returns true after writing the import, and false if the database already has the same data.
 result<bool> store_import(const config::import_database& command, const os::data_directory& directory,
                           const transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
@@ -202,7 +179,8 @@ result<bool> store_import(const config::import_database& command, const os::data
                   command.database, state_counts_text(*existing));
     }
   }
-  if (auto committed = (*store)->commit(make_replacement_commit(stored.decoded_meta(), imported)); !committed) {
+  auto random = os::seeded_prng();
+  if (auto committed = (*store)->commit(registry::import_commit(stored.decoded_meta(), imported, random)); !committed) {
     return fail(committed.error());
   }
   return true;

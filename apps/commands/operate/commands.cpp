@@ -168,6 +168,14 @@ result<int> promote_replica(const command_line& line) {
   const auto replicas = registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
   if (!replicas) return fail(replicas.error());
   fmt::print("{}", line.writes_json ? json_line(*replicas) : printable(line.name) + ": master\n");
+  std::vector<std::string> unasked;
+  for (const auto& replica : replicas->as_array()) {
+    if (replica.as_object().contains("unasked")) unasked.push_back(printable(field(replica, "name")));
+  }
+  if (!unasked.empty()) {
+    print_warning(line.program, fmt::format("these replicas could not be asked, and may have later changes: {}",
+                                            fmt::join(unasked, ", ")));
+  }
   return 0;
 }
 

@@ -183,7 +183,7 @@ void add_replica_options(verb_parser& parser, const operate_row& row, operate_co
   if (row.verb == "promote" || row.verb == "forget") parser.add_operand("REPLICA", line.name, "The replica's name.");
   if (row.verb != "promote") return;
   add_switch(parser, line.parameters, "--force",
-             "Replace a dead master even if another replica has changes that are then lost.");
+             "Replace a dead master even if another replica or a node knows of changes that are then lost.");
 }
 
 void add_token_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {

@@ -24,7 +24,7 @@ std::string node_id_of(std::string_view name) {
 agent_driver::agent_driver(options settings, ports dependencies)
     : options_{std::move(settings)}, ports_{std::move(dependencies)} {}
 
-result<void> agent_driver::open(bool knows_grid) {
+result<void> agent_driver::open() {
   const catalog::host own{.name = options_.name,
                           .address = options_.settings.address,
                           .id = node_id_of(options_.name),
@@ -38,7 +38,7 @@ result<void> agent_driver::open(bool knows_grid) {
   core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
                 os::wall_clock_ms(), strand_.now());
   auto stored = knowledge_file_.load();
-  if (stored && !knows_grid) stored->facts.reset();
+  if (stored && ports_.database().is_none()) stored->facts.reset();
   if (!stored || !stored->facts) knowledge_file_.remove();
   has_resumed_ = stored && core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
   auto edits = read_definition_folder(options_.settings, &ports_.log);

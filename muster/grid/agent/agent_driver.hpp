@@ -54,9 +54,9 @@ class agent_driver {
   agent_driver& operator=(const agent_driver&) = delete;
   ~agent_driver() { stop(); }
 
-  /// Loads the disk and the files of definitions, and starts. Call it first. Unless the node `knows_grid`, the agent
+  /// Loads the disk and the files of definitions, and starts. Call it first. Unless the node has a grid, the agent
   /// forgets what it knew of its former one.
-  [[nodiscard]] result<void> open(bool knows_grid);
+  [[nodiscard]] result<void> open();
   /// Returns when the message for the replicas has been passed to `ports::send`.
   void say_farewell();
   /// Finishes the write that is under way. Callers that still wait get no answer.

@@ -172,6 +172,31 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
   return true;
 }
 
+name_set assignments::settle_kept_servers(const catalog::state& before) {
+  const auto& state = shared_.replica.catalog;
+  const auto serial = shared_.replica.status.log_position.serial;
+  name_set receivers;
+  for (const auto& node : grid_.current().missing_changes) {
+    const std::string name{node.id()};
+    if (!is_subscribed(name)) continue;
+    draft update{.expected = {{serial, serial}}};
+    for (const auto& [id, application_name] : node.value->kept_servers) {
+      const auto* server = state.find_server(id);
+      const auto& owner = server != nullptr ? server->entry.application : application_name;
+      const auto* application = state.find_application(owner);
+      if (application == before.find_application(owner)) continue;
+      const bool has_moved = server != nullptr && server->entry.node != name;
+      // A later step may deploy the server as it is kept.
+      if (application != nullptr && application->rollout && !has_moved) continue;
+      server == nullptr || has_moved ? update.message.dropped.push_back(id) : add_server(update, server->entry);
+    }
+    if (update.message.servers.empty() && update.message.dropped.empty()) continue;
+    send(name, std::move(update));
+    receivers.insert(name);
+  }
+  return receivers;
+}
+
 void assignments::handle_owner_changed(const std::string& server) {
   const auto* deployed = shared_.replica.catalog.find_server(server);
   if (deployed == nullptr || !descriptor::has_session_activation(deployed->entry)) return;

@@ -70,6 +70,9 @@ class assignments {
   /// is always true for a node that is not subscribed.
   [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes,
                                     const update_style& style);
+  /// Tells nodes what becomes of their `missing_changes::kept_servers`, if an operator has changed that application
+  /// since `before`. Returns these nodes.
+  name_set settle_kept_servers(const catalog::state& before);
   /// Call it when a client allocates or releases the server. Resends the server's plan if `activation="session"`.
   void handle_owner_changed(const std::string& server);
   /// Handles a node's confirmation of an assignment. Returns nullopt if no assignment was waiting for it.

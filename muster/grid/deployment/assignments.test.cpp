@@ -80,6 +80,12 @@ TEST_F(assignment, lists_only_the_new_and_changed_servers_of_the_node) {
   EXPECT_EQ(received(node), "");
 }
 
+TEST_F(assignment, does_not_leave_kept_servers_running_when_their_application_is_deployed_again) {
+  send_from(node, wire::missing_changes{.kept_servers = {{"a", "app"}, {"extra", "app"}, {"other", "lost"}}});
+  deploy(application_with({{"a"}}));
+  EXPECT_EQ(received(node), "+a -extra");
+}
+
 TEST_F(assignment, deletes_the_data_of_a_removed_server_or_service) {
   await_outcome(deploy(application_with_icebox({"one", "two"})));
   EXPECT_EQ(received(node), "+box -a");

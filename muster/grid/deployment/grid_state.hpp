@@ -68,6 +68,8 @@ struct grid_state {
   // By the names of nodes, which need not have a session. Each is a sentence for the operator.
   catalog::named_map<std::string> complaints;  ///< see `node_protocol::complaint`
   catalog::named_map<std::string> rivals;      ///< a second process has lately claimed the node's name
+  /// By the names of nodes with a session.
+  catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
 
   [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
     const auto* found = owned_servers.find(server);

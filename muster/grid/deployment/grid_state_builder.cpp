@@ -54,8 +54,9 @@ void grid_state_builder::expect(const std::string& node) {
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
   nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, sanitize_load(node.hello.load)});
-  // A node that refuses this replica calls again and again. Awaiting it each time would keep the services unknown.
-  if (current_.complaints.get(node.name()) == nullptr) expect(node.name());
+  // A node that refuses this replica calls again and again. Awaiting it each time would hide that it is missing.
+  const auto [call, is_first] = unreported_.insert_or_assign(node.name(), shared_.now + shared_.settings.note_lifetime);
+  if (is_first) expect(node.name());
 }
 
 result<void> grid_state_builder::handle_report(const std::string& node, node_protocol::report report) {
@@ -76,6 +77,7 @@ result<void> grid_state_builder::handle_report(const std::string& node, node_pro
   const bool has_new_condition = std::exchange(reporter.condition, report.node) != report.node;
   if (!std::exchange(reporter.has_reported, true) || has_new_condition) {
     awaited_.erase(node);
+    unreported_.erase(node);
     update_node(node);
   }
   return {};
@@ -100,12 +102,21 @@ void grid_state_builder::handle_silence(const std::string& node, bool is_silent)
 
 void grid_state_builder::handle_ended(const std::string& node) {
   const auto entry = nodes_.extract(node);
+  current_.missing_changes.erase(node);
   for (const auto& server : entry.mapped().servers) remove_server(server);
   update_node(node);
 }
 
 void grid_state_builder::handle_complaint(const std::string& node, const std::string& text) {
   set_note(current_.complaints, complaint_ends_, node, text);
+}
+
+void grid_state_builder::handle_missing_changes(const std::string& node, node_protocol::missing_changes missing) {
+  missing.changed_servers.resize(std::min(missing.changed_servers.size(), node_protocol::missing_changes::names_max));
+  auto& kept = missing.kept_servers;
+  while (kept.size() > shared_.settings.servers_max) kept.erase(kept.begin());
+  has_changed_ = true;
+  current_.missing_changes.put(node, std::make_shared<const node_protocol::missing_changes>(std::move(missing)));
 }
 
 void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
@@ -141,6 +152,7 @@ void grid_state_builder::avoid_until(const std::string& server, instant time) {
 
 void grid_state_builder::tick() {
   for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
+  take_expired(unreported_, shared_.now);
   for (const auto& server : take_expired(avoided_, shared_.now)) refresh_server(server);
   for (const auto& node : take_expired(complaint_ends_, shared_.now)) handle_complaint(node, /*text=*/{});
   for (const auto& node : take_expired(rivalry_ends_, shared_.now)) handle_rival(node, /*text=*/{});

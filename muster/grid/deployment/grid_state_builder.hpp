@@ -32,6 +32,7 @@ class grid_state_builder {
   void handle_ended(const std::string& node);
   /// An empty text ends the complaint.
   void handle_complaint(const std::string& node, const std::string& text);
+  void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
   void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
   /// A client session has allocated or released the server.
@@ -45,7 +46,8 @@ class grid_state_builder {
   [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
   [[nodiscard]] bool has_timers() const noexcept {
-    return !awaited_.empty() || !avoided_.empty() || !complaint_ends_.empty() || !rivalry_ends_.empty();
+    return !awaited_.empty() || !unreported_.empty() || !avoided_.empty() || !complaint_ends_.empty() ||
+           !rivalry_ends_.empty();
   }
   /// Returns nullopt unless the node is awaited, or has a session and has reported its servers.
   [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
@@ -75,8 +77,9 @@ class grid_state_builder {
 
   shared_state& shared_;
   by_name<connected_node> nodes_;
-  by_name<instant> awaited_;  ///< by node: the time when the wait for its first report ends
-  by_name<instant> avoided_;  ///< by server: see `avoid_until`
+  by_name<instant> awaited_;     ///< by node: the time when the wait for its first report ends
+  by_name<instant> unreported_;  ///< the nodes that have called without a report, and until when that counts
+  by_name<instant> avoided_;     ///< by server: see `avoid_until`
   by_name<instant> complaint_ends_;
   by_name<instant> rivalry_ends_;
   grid_state current_;

@@ -79,6 +79,14 @@ TEST_F(node_request, waits_for_the_first_report_after_the_replica_has_started) {
   EXPECT_FALSE(last_grid_state.is_awaited("away"));
 }
 
+TEST_F(node_request, does_not_wait_for_ever_for_a_node_that_calls_and_never_reports) {
+  for (int call = 0; call < 7; ++call) {
+    disconnect(send_hello("n"));
+    pass(1s);
+  }
+  EXPECT_FALSE(last_grid_state.is_awaited("n"));
+}
+
 TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_node_connects) {
   const auto proxy = locator::testing::dummy({1});
   const auto early_requests = {send_request(wire::register_process{"a", proxy}),

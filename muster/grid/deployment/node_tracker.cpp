@@ -83,7 +83,9 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
     if (shared_.settings.logs_servers) log_changes(node_changes, shared_);
     if (assignments_.handle_changes(node, node_changes, style)) affected_nodes.insert(node);
   }
-  if (is_own_change) rollouts_.begin(previous.status.log_position.serial + 1, std::move(affected_nodes));
+  if (!is_own_change) return;
+  affected_nodes.merge(assignments_.settle_kept_servers(previous.catalog));
+  rollouts_.begin(previous.status.log_position.serial + 1, std::move(affected_nodes));
 }
 
 void node_tracker::handle_stop(instant now) {
@@ -127,6 +129,8 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
     shared_.effects.for_agents.push_back({session_kind::data, link, *node, std::move(data->content)});
   } else if (const auto* complaint = std::get_if<node_protocol::complaint>(&message)) {
     grid_.handle_complaint(*node, complaint->text);
+  } else if (auto* missing = std::get_if<node_protocol::missing_changes>(&message)) {
+    grid_.handle_missing_changes(*node, std::move(*missing));
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
     grid_.expect(*node);
     sessions_.close_link(link, "it is being reloaded");

@@ -61,6 +61,11 @@ void answer_table::note(const ice_request& request, const ice_answer& answer) {
   if (is_useful) put(std::move(key), answer.body);
 }
 
+void answer_table::clear() {
+  while (!entries_.empty()) erase(entries_.begin());
+  has_changed_ = true;
+}
+
 const bytes* answer_table::find(const ice_request& request) const {
   const auto found = by_key_.find(key_of(request));
   return found != by_key_.end() ? &found->second->second : nullptr;

@@ -23,6 +23,7 @@ class answer_table {
   /// An exception, or a reply with the null proxy or an empty list, removes the earlier answer. Requests with different
   /// contexts count as different, because a filter may read the context.
   void note(const ice_request& request, const ice_answer& answer);
+  void clear();
   /// The reply's encapsulation, or null.
   [[nodiscard]] const bytes* find(const ice_request& request) const;
 

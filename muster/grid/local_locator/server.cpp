@@ -95,6 +95,7 @@ class threaded_server final : public server {
     });
     thread_.join();
     inbox_->close();
+    follow(options_.grid()->database);
     save(answers_, answers_file_);
     slow_work_.stop();
   }
@@ -102,7 +103,7 @@ class threaded_server final : public server {
  private:
   /// What a node without a grid finds is that of a former one.
   [[nodiscard]] envelope::opened load(const os::state_file& file) const {
-    if (!options_.knows_grid) file.remove();
+    if (database_.is_none()) file.remove();
     return file.load(log_).value_or(envelope::opened{});
   }
 
@@ -112,6 +113,7 @@ class threaded_server final : public server {
   }
 
   void keep_saving() {
+    follow(options_.grid()->database);
     save(answers_, answers_file_);
     save(own_objects_, objects_file_);
     timer_.expires_after(answers_save_interval);
@@ -138,13 +140,28 @@ class threaded_server final : public server {
     } catch (const Ice::LocalException&) {
       return call->answer(ice_answer::failure(ice::to_text(std::current_exception()), reply_status::local_exception));
     }
-    if (request.target.name == "Locator" || request.target.name == "Query") return replicas_->pass_on(call);
+    if (request.target.name == "Locator" || request.target.name == "Query") return look_up(call);
     const bool registers =
         request.target.name == "LocatorRegistry" &&
         (request.operation == "setAdapterDirectProxy" || request.operation == "setServerProcessProxy" ||
          request.operation == "setReplicatedAdapterDirectProxy");
     if (!registers) return call->answer({reply_status::no_operation});
     servers_->take_registration(call, [this, call] { replicas_->pass_on(call); });
+  }
+
+  void look_up(const call_pointer& call) {
+    const auto grid = options_.grid();
+    follow(grid->database);
+    if (!grid->hears_only_outdated()) return replicas_->pass_on(call);
+    if (answer_for_own_object(*call)) return;
+    const auto pass_on = [this, call] { replicas_->pass_on(call); };
+    is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, pass_on) : pass_on();
+  }
+
+  /// The answers of a former grid are worse than none.
+  void follow(const uuid& database) {
+    const auto former = std::exchange(database_, database);
+    if (former != database && !former.is_none()) answers_.clear();
   }
 
   [[nodiscard]] const ice::object_types* types_of(const ice_request& request) const {
@@ -227,7 +244,9 @@ class threaded_server final : public server {
   std::string proxy_;
   std::uint16_t port_number_{0};
   catalog::encoded_proxy own_proxy_;
-  const os::state_file answers_file_{.path = options_.directory / "locator-answers", .database = options_.database};
+  uuid database_{options_.grid()->database};  ///< of `answers_`
+  const os::state_file answers_file_{.path = options_.directory / "locator-answers",
+                                     .database = [this] { return options_.grid()->database; }};
   /// It names no database, because the node's servers may keep their objects in a new grid.
   const os::state_file objects_file_{options_.directory / "locator-objects"};
   answer_table answers_;

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 #include "muster/base/event.hpp"
-#include "muster/base/uuid.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/local_locator/node_access.hpp"
+#include "muster/grid/node/grid_view.hpp"
 
 namespace muster::local_locator {
 
@@ -23,8 +23,7 @@ class server {
     std::string instance_name{};
     std::filesystem::path directory{};  ///< for the files `locator-port` and `locator-answers`
     bool checks_callers{false};         ///< the grid uses TLS
-    bool knows_grid{false};             ///< otherwise the stored answers are those of another grid
-    std::function<uuid()> database{};   ///< see `os::state_file`
+    std::function<std::shared_ptr<const grid_node::grid_view>()> grid{};  ///< any thread may call it
   };
   struct ports {
     node_access node;

@@ -2,7 +2,28 @@
 
 #include <algorithm>
 
+#include "muster/grid/node/newer_servers.hpp"
+
 namespace muster::grid_node {
+namespace {
+
+/// The assigned servers and the stored plans.
+std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store& stored,
+                                          const configuration& node_settings) {
+  constexpr auto always = descriptor::activation_mode::always;
+  std::map<std::string, own_plan> out;
+  for (const auto& [id, record] : servers) {
+    const auto& plan = record.life_cycle.plan();
+    if (plan) out[id] = {plan, plan->activation == always || record.life_cycle.status().pid != 0};
+  }
+  for (const auto& [id, plan] : stored.plans()) {
+    if (out.contains(id)) continue;
+    out[id] = {std::make_shared<descriptor::server_plan>(configure(plan, node_settings)), plan.activation == always};
+  }
+  return out;
+}
+
+}  // namespace
 
 node::node(options settings, const std::vector<found_server>& directories, prng& random, instant now)
     : shared_{std::move(settings), random, now} {
@@ -10,7 +31,6 @@ node::node(options settings, const std::vector<found_server>& directories, prng&
   for (const auto& directory : directories) {
     servers_.try_emplace(directory.id, directory, shared_);
     found_on_disk_.insert(directory.id);
-    if (!directory.adoption.empty() && directory.pid != 0) sessions_.note_running_servers();
     advance(directory.id);
   }
 }
@@ -95,7 +115,12 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   auto announced = std::exchange(announced_removals_, {});
   const auto notice = sessions_.is_source(link) ? std::exchange(announced_update_, {}) : node_protocol::update_notice{};
   const auto disabled = sessions_.is_source(link) ? std::exchange(announced_disabled_, {}) : std::set<std::string>{};
-  if (!sessions_.accept(link, message)) return;
+  const auto source = sessions_.accept(link, message);
+  if (!source) return;
+  if (!sessions_.may_remove(link)) message.removed.clear();
+  const auto& node_settings = shared_.settings.server_configuration;
+  const auto own = message.is_complete ? own_plans(servers_, plans_, node_settings) : std::map<std::string, own_plan>{};
+  const auto kept = keep_newer_servers(message, *source, own, node_settings, grid_);
   const bool are_all_live = sessions_.version_of(link) < node_protocol::version_with_restarts;
   std::set<std::string> live{notice.live.begin(), notice.live.end()};
   std::set<std::string> reviewed{notice.reviewed.begin(), notice.reviewed.end()};
@@ -114,8 +139,11 @@ void node::receive(link_id link, node_protocol::assignment& message) {
       if (record.life_cycle.is_assigned()) dropped.insert(id);
     }
   }
-  if (!sessions_.may_remove(link)) message.removed.clear();
-  plans_.note(message);
+  plans_.note(message, kept);
+  for (const auto& id : kept) {
+    dropped.erase(id);
+    if (plans_.plans().contains(id)) assign_stored_plan(plans_.plans().at(id));
+  }
   for (const auto& [id, service] : message.removed) {
     modify_server(id).remove_data(service);
     if (!service.empty()) continue;  // Only this IceBox service is removed, not the whole server.
@@ -151,17 +179,13 @@ void node::receive(link_id link, node_protocol::assignment& message) {
       {link, {message.number}, std::move(changed), message.is_complete, std::move(live), std::move(reviewed)});
 }
 
-void node::assign_stored_plans() {
-  for (auto& plan : plans_.poll_due(/*has_session=*/!sessions_.open_links().empty())) {
-    const auto id = plan.id;
-    auto& life_cycle = servers_.try_emplace(id, found_server{id}, shared_).first->second.life_cycle;
-    if (life_cycle.is_assigned()) continue;  // it has outlived the node's last process
-    shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}.with("server", id));
-    (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
-    life_cycle.assign(
-        std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration)));
-    advance(id);
-  }
+void node::assign_stored_plan(const descriptor::server_plan& plan) {
+  auto& life_cycle = servers_.try_emplace(plan.id, found_server{plan.id}, shared_).first->second.life_cycle;
+  if (life_cycle.is_assigned()) return;  // it has outlived the node's last process
+  shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}.with("server", plan.id));
+  (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
+  life_cycle.assign(std::make_shared<descriptor::server_plan>(configure(plan, shared_.settings.server_configuration)));
+  advance(plan.id);
 }
 
 template <typename Command>
@@ -245,6 +269,7 @@ void node::pass_to_server(const Input& input, instant now) {
 
 void node::handle_action_done(const action_done& done, instant now) {
   shared_.now = now;
+  host_.note_done(now);
   if (grid_.handle(done) || plans_.handle(done)) return;
   const auto drain = drains_.extract(done.ticket);
   if (!drain) return pass_to_server(done, now);
@@ -298,9 +323,11 @@ ready node::poll_ready(instant now) {
   shared_.now = now;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
   if (reload_deadline_ == instant_never) sessions_.advance();
-  if (reload_deadline_ == instant_never) assign_stored_plans();
+  if (reload_deadline_ == instant_never && plans_.poll_due(sessions_.hears_source())) {
+    for (const auto& [id, plan] : plans_.plans()) assign_stored_plan(plan);
+  }
   grid_.store();
-  plans_.store(grid_.database());
+  plans_.store();
   for (const auto& id : dirty_servers_) servers_.at(id).life_cycle.update_adoption_record();
   settle_assignments();
   send_reports();
@@ -315,6 +342,7 @@ ready node::poll_ready(instant now) {
     sessions_.close_all();
     shared_.effects.new_links.clear();
   }
+  host_.note_actions(shared_.effects.actions.size(), now);
   return std::exchange(shared_.effects, {});
 }
 
@@ -364,7 +392,11 @@ void node::send_reports() {
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
-  const node_protocol::node_condition condition{condition_, shared_.drained_at.has_value()};
+  node_protocol::node_condition condition{condition_, shared_.drained_at.has_value()};
+  if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
+    condition.daemon.disk_warning =
+        fmt::format("{}the node is stuck in a file, or in the start of a server", node_protocol::disk_failure_lead);
+  }
   const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
   for (const auto link : links) {
     const auto version = sessions_.version_of(link);
@@ -385,7 +417,8 @@ void node::send_reports() {
 instant node::next_deadline() const noexcept {
   if (has_stopped_) return instant_never;
   if (reload_deadline_ != instant_never) return reload_deadline_;
-  return std::min({sessions_.next_deadline(), plans_.next_deadline(),
+  const auto stuck_at = host_.stuck_at() > shared_.now ? host_.stuck_at() : instant_never;
+  return std::min({sessions_.next_deadline(), plans_.next_deadline(), grid_.next_deadline(), stuck_at,
                    deadlines_.empty() ? instant_never : deadlines_.begin()->first});
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "muster/grid/node/context.hpp"
+#include "muster/grid/node/host_watch.hpp"
 #include "muster/grid/node/plan_store.hpp"
 #include "muster/grid/node/replica_sessions.hpp"
 #include "muster/grid/node/server.hpp"
@@ -73,8 +74,9 @@ class node {
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
   [[nodiscard]] std::optional<own_server> find_server(const std::string& id) const;
   [[nodiscard]] std::vector<own_server> servers_with(std::string_view adapter_or_group) const;
-  /// The replicas with which the node has sessions.
-  [[nodiscard]] std::vector<node_protocol::replica_address> replicas() const { return sessions_.open_replicas(); }
+  [[nodiscard]] grid_view view() const {
+    return {grid_.database().value_or(uuid{}), sessions_.contacts(), grid_.replica_count()};
+  }
 
  private:
   struct entry {
@@ -118,7 +120,8 @@ class node {
   template <typename Input>
   void pass_to_server(const Input& input, instant now);
   void advance(const std::string& id);
-  void assign_stored_plans();
+
+  void assign_stored_plan(const descriptor::server_plan& plan);
   void settle_assignments();
   void send_reports();
   [[nodiscard]] bool may_end() const;
@@ -127,6 +130,7 @@ class node {
   own_grid grid_{shared_};
   replica_sessions sessions_{shared_, grid_};
   plan_store plans_{shared_};
+  host_watch host_;
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;
   node_protocol::node_condition reported_condition_;

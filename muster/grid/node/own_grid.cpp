@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/grid/node/protocol/histories.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 
 namespace muster::grid_node {
 namespace {
 
 constexpr std::size_t known_replicas_max = 128;
-constexpr duration store_retry_delay = std::chrono::seconds{5};
 
 bool share_a_host(const catalog::encoded_proxy& left, const catalog::encoded_proxy& right) {
   const auto left_endpoints = ip_endpoints_of(left.view());
@@ -26,19 +26,10 @@ bool is_in_place_of(const node_protocol::replica_address& other, const node_prot
 
 }  // namespace
 
-bool names_another_grid(const std::vector<std::string>& configured, const node_protocol::known_grid& grid) {
-  auto known = grid.configured;
-  for (const auto& replica : grid.replicas) {
-    for (const auto& endpoint : ip_endpoints_of(replica.client.view())) {
-      known.push_back(fmt::format("{}:{}", endpoint.host, endpoint.port));
-    }
-  }
-  return !configured.empty() && std::ranges::find_first_of(configured, known) == configured.end();
-}
-
-own_grid::own_grid(context& shared) : shared_{shared}, current_{shared.settings.grid} {
+own_grid::own_grid(context& shared)
+    : shared_{shared}, current_{shared.settings.grid}, file_{shared, event{severity::warning, "grid_not_stored"}} {
   const auto& configured = shared.settings.locator_addresses;
-  if (current_) is_stored_ = std::exchange(current_->configured, configured) == configured;
+  if (current_ && std::exchange(current_->configured, configured) != configured) file_.note_change();
 }
 
 std::optional<uuid> own_grid::database() const { return current_ ? std::optional{current_->database} : std::nullopt; }
@@ -52,13 +43,13 @@ void own_grid::join(const uuid& new_database) {
   }
   current_ = {.database = new_database, .configured = shared_.settings.locator_addresses};
   replaced_.clear();
-  is_stored_ = false;
+  file_.note_change();
 }
 
 void own_grid::set_replicas(const std::vector<node_protocol::member>& all) {
   if (all.size() > known_replicas_max || current_->replicas == all) return;
   current_->replicas = all;
-  is_stored_ = false;
+  file_.note_change();
 }
 
 void own_grid::add_replicas(const std::vector<node_protocol::replica_address>& active) {
@@ -68,7 +59,7 @@ void own_grid::add_replicas(const std::vector<node_protocol::replica_address>& a
     const auto found = std::ranges::find(known, replica.name, [](const auto& one) { return one.address.name; });
     if (found == known.end() ? known.size() == known_replicas_max : found->address == replica) continue;
     (found == known.end() ? known.emplace_back() : *found).address = replica;
-    is_stored_ = false;
+    file_.note_change();
   }
 }
 
@@ -80,8 +71,67 @@ const node_protocol::known_history& own_grid::history() const {
 void own_grid::set_history(const node_protocol::replica_status& source, bool concerns_servers) {
   auto& known = current_->history;
   const auto serial = source.terms.empty() ? 0 : source.log_position.serial;
-  if (known.terms != source.terms || (concerns_servers && serial != stored_serial_)) is_stored_ = false;
+  if (known.terms != source.terms || (concerns_servers && serial != stored_serial_)) file_.note_change();
   known = {source.terms, serial};
+}
+
+replication::comparison own_grid::compare_with(const node_protocol::replica_status& replica) const {
+  const auto& position = replica.log_position;
+  const auto own = to_history(database().value_or(uuid{}), history());
+  const auto other = node_protocol::to_history(position.database, {replica.terms, position.serial});
+  if (own.has_database() && other.has_database()) return compare(own, other);
+  return {.relation = replication::relation::same};
+}
+
+bool own_grid::is_known_to(const authority& source, const std::string& server) const {
+  if (source.overrules) return true;
+  const auto& servers = current_->servers;
+  if (servers && servers->kept.contains(server)) return false;
+  const bool is_noted = servers && servers->changed_at.contains(server);
+  return (is_noted ? servers->changed_at.at(server) : source.seen_up_to) <= source.known_up_to;
+}
+
+bool own_grid::has_dropped(const std::string& server) const {
+  return current_->servers && !current_->servers->changed_at.contains(server);
+}
+
+void own_grid::note_servers(const node_protocol::assignment& message, const std::set<std::string>& unchanged,
+                            const std::map<std::string, std::string>& kept) {
+  const auto serial = message.log_position.serial;
+  const auto before = message.is_complete ? current_->servers : std::nullopt;
+  auto& [changed_at, still_kept] = current_->servers ? *current_->servers : current_->servers.emplace();
+  const auto forget = [&, &times = changed_at, &names = still_kept](const std::string& id) {
+    times.erase(id);
+    names.erase(id);
+  };
+  auto earlier = message.is_complete ? std::exchange(changed_at, {}) : decltype(changed_at){};
+  if (message.is_complete) still_kept = kept;
+  for (const auto& [id, application] : kept) changed_at[id] = serial;
+  for (const auto& id : message.dropped) forget(id);
+  for (const auto& [id, service] : message.removed) {
+    if (service.empty()) forget(id);
+  }
+  for (const auto& plan : message.servers) {
+    forget(plan.id);
+    const bool is_old = unchanged.contains(plan.id) && earlier.contains(plan.id);
+    changed_at[plan.id] = is_old ? std::min(earlier.at(plan.id), serial) : serial;
+  }
+  if (current_->servers != before) file_.note_change();
+}
+
+node_protocol::missing_changes own_grid::missing_changes(const replication::comparison& found) const {
+  using replication::shortfall;
+  node_protocol::missing_changes out;
+  const bool lacks = found.shortfall != shortfall::none && found.shortfall != shortfall::given_up;
+  if (lacks) out.history = history();
+  if (!current_ || !current_->servers) return out;
+  out.kept_servers = current_->servers->kept;
+  if (!lacks) return out;
+  for (const auto& [id, serial] : current_->servers->changed_at) {
+    if (out.changed_servers.size() == node_protocol::missing_changes::names_max) break;
+    if (serial > found.fork.value()) out.changed_servers.push_back(id);
+  }
+  return out;
 }
 
 std::vector<std::string> own_grid::replicas_apart_from(const std::string& name,
@@ -118,25 +168,9 @@ std::vector<std::string> own_grid::replicas_not_replaced(const std::string& stra
 }
 
 void own_grid::store() {
-  if (is_stored_ || ticket_ || shared_.now < retry_at_) return;
-  is_stored_ = true;
+  if (!file_.is_due()) return;
   stored_serial_ = history().serial;
-  ticket_ = ++shared_.last_ticket;
-  shared_.effects.actions.push_back({/*server=*/{}, *ticket_, store_grid{node_protocol::encode_known_grid(*current_)}});
-}
-
-bool own_grid::handle(const action_done& done) {
-  if (done.ticket != ticket_) return false;
-  ticket_.reset();
-  const auto failure = done.failure ? done.failure->message : "";
-  if (std::exchange(logged_failure_, failure) != failure && done.failure) {
-    shared_.effects.events.push_back(event{severity::warning, "grid_not_stored"}.with("message", failure));
-  }
-  if (done.failure) {
-    is_stored_ = false;
-    retry_at_ = shared_.now + store_retry_delay;
-  }
-  return true;
+  file_.store(store_grid{node_protocol::encode_known_grid(*current_)});
 }
 
 }  // namespace muster::grid_node

@@ -1,22 +1,30 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "muster/grid/node/context.hpp"
+#include "muster/grid/lineage/comparison.hpp"
+#include "muster/grid/node/file_keeper.hpp"
 #include "muster/grid/node/protocol/known_grid.hpp"
 
 namespace muster::grid_node {
 
-/// Whether the operator has pointed the node at another grid: no address of `configured` was configured before, or is
-/// that of a replica of `grid`.
-[[nodiscard]] bool names_another_grid(const std::vector<std::string>& configured,
-                                      const node_protocol::known_grid& grid);
+/// How far the word of a source counts.
+struct authority {
+  bool is_outdated{false};  ///< it lacks changes and may yet get them, so it has no news for the node
+  /// It lacks the later changes, and no operator has given them up.
+  std::uint64_t known_up_to{std::numeric_limits<std::uint64_t>::max()};
+  std::uint64_t seen_up_to{0};  ///< how far the node had come before it chose this source
+  bool overrules{false};        ///< an operator has given up whatever it lacks, so also `server_history::kept`
+};
 
-/// The grid to which a node belongs: a database, and the replicas that have it. This class keeps it stored.
+/// The grid to which a machine belongs: a database, the replicas that have it, and what the machine has seen of its
+/// history. This class keeps that stored, and says whom to believe.
 class own_grid {
  public:
   explicit own_grid(context& shared);
@@ -28,12 +36,27 @@ class own_grid {
   /// The master's list replaces the node's, so that a replica which was forgotten no longer counts.
   void set_replicas(const std::vector<node_protocol::member>& all);
   void add_replicas(const std::vector<node_protocol::replica_address>& active);
+  [[nodiscard]] std::size_t replica_count() const noexcept { return current_ ? current_->replicas.size() : 0; }
 
   /// Empty until a source has shown one.
   [[nodiscard]] const node_protocol::known_history& history() const;
   /// The source has shown its history. A busy grid must not cost a write at each ping, so the serial is stored only if
   /// it `concerns_servers` of this node.
   void set_history(const node_protocol::replica_status& source, bool concerns_servers);
+  /// Without the terms of both, the replica counts as up to date.
+  [[nodiscard]] replication::comparison compare_with(const node_protocol::replica_status& replica) const;
+
+  [[nodiscard]] bool is_known_to(const authority& source, const std::string& server) const;
+  /// Whether the last assignment is known not to have this server.
+  [[nodiscard]] bool has_dropped(const std::string& server) const;
+  /// The node carries out this assignment. It has had the plans of `unchanged` before, and keeps those of `kept`,
+  /// which has their applications.
+  void note_servers(const node_protocol::assignment& message, const std::set<std::string>& unchanged,
+                    const std::map<std::string, std::string>& kept);
+  [[nodiscard]] bool keeps_servers() const { return current_ && current_->servers && !current_->servers->kept.empty(); }
+  /// What to tell a replica of which `found` is the comparison.
+  [[nodiscard]] node_protocol::missing_changes missing_changes(const replication::comparison& found) const;
+
   /// The names of the grid's replicas other than `name` and the active ones in its `status`.
   [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,
                                                              const node_protocol::replica_status& status) const;
@@ -48,17 +71,15 @@ class own_grid {
   /// Asks the host to store the grid if it has changed. Call it after each batch of inputs.
   void store();
   /// Returns false if the action was not that of `store`.
-  bool handle(const action_done& done);
+  bool handle(const action_done& done) { return file_.handle(done); }
+  [[nodiscard]] instant next_deadline() const noexcept { return file_.next_deadline(); }
 
  private:
   context& shared_;
   std::optional<node_protocol::known_grid> current_;
   std::map<std::string, uuid> replaced_;  ///< by name: the other database that has answered in a replica's place
-  bool is_stored_{true};
+  file_keeper file_;
   std::uint64_t stored_serial_{0};
-  std::optional<std::uint64_t> ticket_;  ///< of the write that is under way
-  instant retry_at_{};
-  std::string logged_failure_;
 };
 
 }  // namespace muster::grid_node

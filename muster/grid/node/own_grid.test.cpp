@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "muster/grid/node/recollection.hpp"
 #include "muster/grid/node/test_node.hpp"
 
 namespace muster::grid_node {
@@ -93,10 +94,13 @@ TEST(a_nodes_grid, does_not_wait_for_a_replica_that_was_forgotten) {
 }
 
 TEST(a_nodes_grid, is_left_only_for_a_locator_that_names_none_of_its_replicas) {
-  EXPECT_FALSE(names_another_grid({"h:11"}, grid_of_two()));
-  EXPECT_FALSE(names_another_grid({"new:4061", "h:12"}, grid_of_two()));
-  EXPECT_FALSE(names_another_grid(/*configured=*/{}, grid_of_two()));
-  EXPECT_TRUE(names_another_grid({"new:4061"}, grid_of_two()));
+  const auto leaves_for = [](const std::vector<std::string>& configured) {
+    return recall(encode_known_grid(grid_of_two()), fail(errc::not_found, "no plans"), configured)->leaves_grid;
+  };
+  EXPECT_FALSE(leaves_for({"h:11"}));
+  EXPECT_FALSE(leaves_for({"new:4061", "h:12"}));
+  EXPECT_FALSE(leaves_for(/*configured=*/{}));
+  EXPECT_TRUE(leaves_for({"new:4061"}));
 }
 
 }  // namespace

@@ -9,7 +9,6 @@ namespace muster::grid_node {
 namespace {
 
 constexpr duration replica_wait = std::chrono::seconds{5};
-constexpr duration plans_retry_delay = std::chrono::seconds{5};
 
 bool may_start_alone(const descriptor::server_plan& plan, const configuration& node_settings) {
   using enum descriptor::activation_mode;
@@ -21,64 +20,53 @@ bool may_start_alone(const descriptor::server_plan& plan, const configuration& n
 
 }  // namespace
 
-plan_store::plan_store(context& shared) : shared_{shared} {
-  for (const auto& plan : shared.settings.stored_plans) plans_.emplace(plan.id, plan);
-  if (shared.settings.starts_without_replica && !plans_.empty()) due_at_ = shared.now + replica_wait;
+plan_store::plan_store(context& shared) : shared_{shared}, file_{shared, event{severity::warning, "plans_not_stored"}} {
+  const auto& settings = shared.settings;
+  if (settings.stored_plans.empty()) return;
+  if (settings.grid) database_ = settings.grid->database;
+  // Otherwise outdated plans would start once the operator has turned the option on again.
+  if (!settings.starts_without_replica) {
+    file_.note_change();
+    return;
+  }
+  for (const auto& plan : settings.stored_plans) plans_.emplace(plan.id, plan);
+  due_at_ = shared.now + replica_wait;
 }
 
-void plan_store::note(const node_protocol::assignment& message) {
+void plan_store::note(const node_protocol::assignment& message, const std::set<std::string>& kept) {
   due_at_ = instant_never;
-  auto before = message.is_complete ? std::exchange(plans_, {}) : decltype(plans_){};
+  if (!shared_.settings.starts_without_replica) return;
+  const auto before = message.is_complete ? plans_ : plan_map{};
+  if (message.is_complete) std::erase_if(plans_, [&](const auto& entry) { return !kept.contains(entry.first); });
   bool has_changed = false;
   for (const auto& id : message.dropped) has_changed |= plans_.erase(id) != 0;
   for (const auto& [id, service] : message.removed) has_changed |= service.empty() && plans_.erase(id) != 0;
   for (const auto& plan : message.servers) {
-    if (shared_.settings.starts_without_replica && may_start_alone(plan, shared_.settings.server_configuration)) {
+    if (may_start_alone(plan, shared_.settings.server_configuration)) {
       plans_[plan.id] = plan;
       has_changed = true;
     } else {
       has_changed |= plans_.erase(plan.id) != 0;
     }
   }
-  // A node that holds no plans may have failed to read them, so its file may still have some.
-  if (message.is_complete) has_changed = before.empty() ? shared_.settings.starts_without_replica : plans_ != before;
-  if (has_changed) is_stored_ = false;
-}
-
-std::vector<descriptor::server_plan> plan_store::poll_due(bool has_session) {
-  if (shared_.now < due_at_) return {};
-  due_at_ = has_session ? shared_.now + replica_wait : instant_never;
-  return has_session ? std::vector<descriptor::server_plan>{} : all();
-}
-
-std::vector<descriptor::server_plan> plan_store::all() const {
-  std::vector<descriptor::server_plan> out;
-  out.reserve(plans_.size());
-  for (const auto& [id, plan] : plans_) out.push_back(plan);
-  return out;
-}
-
-void plan_store::store(const std::optional<uuid>& database) {
-  if (is_stored_ || ticket_ || !database || shared_.now < retry_at_) return;
-  is_stored_ = true;
-  ticket_ = ++shared_.last_ticket;
-  shared_.effects.actions.push_back(
-      {/*server=*/{}, *ticket_,
-       store_plans{node_protocol::encode_stored_plans({.database = *database, .servers = all()})}});
-}
-
-bool plan_store::handle(const action_done& done) {
-  if (done.ticket != ticket_) return false;
-  ticket_.reset();
-  const bool had_failed = std::exchange(has_failed_, done.failure.has_value());
-  if (!done.failure) return true;
-  if (!had_failed) {
-    shared_.effects.events.push_back(
-        event{severity::warning, "plans_not_stored"}.with("message", done.failure->message));
+  // After an import, the same plans belong to another database.
+  const auto& database = message.log_position.database;
+  if (std::exchange(database_, database) != database || (message.is_complete ? plans_ != before : has_changed)) {
+    file_.note_change();
   }
-  is_stored_ = false;
-  retry_at_ = shared_.now + plans_retry_delay;
-  return true;
+}
+
+bool plan_store::poll_due(bool hears_source) {
+  if (shared_.now < due_at_) return false;
+  due_at_ = hears_source ? shared_.now + replica_wait : instant_never;
+  return !hears_source;
+}
+
+void plan_store::store() {
+  if (!file_.is_due()) return;
+  node_protocol::stored_plans content{.database = database_};
+  for (const auto& [id, plan] : plans_) content.servers.push_back(plan);
+  file_.store(store_plans{node_protocol::encode_stored_plans(content)});
 }
 
 }  // namespace muster::grid_node

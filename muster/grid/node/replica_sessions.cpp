@@ -6,10 +6,11 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/grid/node/standing.hpp"
-
 namespace muster::grid_node {
 namespace {
+
+using replication::shortfall;
+using session_kind = node_protocol::session_event::kind;
 
 constexpr duration retry_delay_first = std::chrono::milliseconds{40};
 /// For its first 5 s, a replica holds back requests for nodes that have not reconnected yet. `retry_delay_max` must be
@@ -25,6 +26,13 @@ constexpr duration handshake_timeout = std::chrono::seconds{5};
 constexpr duration master_wait_timeout = std::chrono::milliseconds{500};
 constexpr duration no_session_warning_delay = std::chrono::seconds{2};
 constexpr std::size_t replicas_max = 1024;
+
+/// The number of the last term that no copy has begun by itself.
+std::uint64_t chosen_term_of(const node_protocol::replica_status& replica) {
+  const auto found = std::find_if_not(replica.terms.rbegin(), replica.terms.rend(),
+                                      [](const node_protocol::term_start& one) { return one.is_begun_by_copy; });
+  return found == replica.terms.rend() ? replica.log_position.term : found->number;
+}
 
 std::string endpoints_of(const catalog::encoded_proxy& proxy) { return catalog::endpoints_text(proxy.view()); }
 
@@ -55,6 +63,19 @@ void replica_sessions::handle_traffic(link_id link) {
   auto& peer = replica_of(link);
   if (!peer.is_open) return;
   peer.deadline = peer.session_timeout == duration{} ? instant_never : shared_.now + peer.session_timeout;
+  note_silence(peer);  // this process may have been paused
+  if (std::exchange(peer.is_silent, false)) shared_.tell_agent({session_kind::responsive, link});
+  // Older replicas may ping less often.
+  if (peer.version >= node_protocol::version_with_agents) {
+    peer.silent_at = shared_.now + node_protocol::replica_silence_max;
+  }
+}
+
+void replica_sessions::note_silence(replica& peer) {
+  if (shared_.now < peer.silent_at) return;
+  peer.silent_at = instant_never;
+  peer.is_silent = true;
+  shared_.tell_agent({session_kind::silent, *peer.link});
 }
 
 void replica_sessions::handle(link_id link, const node_protocol::refusal& message) {
@@ -85,7 +106,7 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   if (!master_wait_deadline_) master_wait_deadline_ = shared_.now + master_wait_timeout;
   shared_.effects.events.push_back(event{severity::info, "session_opened"}.with("replica", peer.name));
   if (peer.version >= node_protocol::version_with_agents) {
-    shared_.tell_agent({node_protocol::session_event::kind::opened, link, peer.name, /*content=*/{}, peer.version});
+    shared_.tell_agent({session_kind::opened, link, peer.name, /*content=*/{}, peer.version});
   } else if (shared_.settings.is_agent) {
     shared_.effects.events.push_back(event{severity::warning, "replica_too_old"}
                                          .with("replica", peer.name)
@@ -100,7 +121,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
   const auto old_status = std::exchange(replica_of(link).status, message);
   if (!message.is_master) replica_of(link).members.clear();
   learn_replicas_from(replica_of(link));
-  learn_history_from(replica_of(link), /*concerns_servers=*/false);
+  review(replica_of(link));
   for (const auto& address : message.replicas) {
     if (std::ranges::find(old_status.replicas, address) != old_status.replicas.end()) continue;
     // The listed replica has just become active, so earlier failures to connect to it no longer matter.
@@ -120,33 +141,42 @@ void replica_sessions::handle(link_id link, const node_protocol::member_list& me
 }
 
 void replica_sessions::handle(link_id link, const node_protocol::ping& message) {
-  shared_.tell_agent({node_protocol::session_event::kind::pinged, link});
   replica_of(link).status.log_position = message.log_position;
-  learn_history_from(replica_of(link), /*concerns_servers=*/false);
+  review(replica_of(link));
 }
 
-bool replica_sessions::accept(link_id link, const node_protocol::assignment& message) {
+std::optional<authority> replica_sessions::accept(link_id link, const node_protocol::assignment& message) {
   auto& peer = replica_of(link);
   peer.status.log_position = message.log_position;
-  if (link != source_) return false;
+  if (link != source_) return std::nullopt;
   if (!may_be_source(peer)) {
     shared_.effects.messages.push_back({link, node_protocol::subscription{/*is_wanted=*/false}});
     source_.reset();
-    return false;
+    return std::nullopt;
   }
-  if (awaits_complete_assignment_ && !message.is_complete) return false;
+  if (!message.is_complete) follow_source(peer);
+  if (!message.is_complete && (awaits_complete_assignment_ || was_source_outdated_)) return std::nullopt;
+  const auto found = grid_.compare_with(peer.status);
+  authority granted{.is_outdated = is_outdated(peer), .seen_up_to = grid_.history().serial};
+  if (granted.is_outdated || found.shortfall == shortfall::by_promotion) {
+    granted.known_up_to = found.fork.value();
+  } else {
+    // A source that lags or is a copy, and is not outdated, is all that is left of the grid.
+    granted.overrules = found.overrules || found.shortfall == shortfall::lag || found.shortfall == shortfall::by_copy;
+  }
   awaits_complete_assignment_ = false;
+  was_source_outdated_ = granted.is_outdated;
   if (applied_position_ && applied_position_->database != message.log_position.database) latest_term_ = 0;
   latest_term_ = std::max(latest_term_, chosen_term_of(peer.status));
   applied_position_ = message.log_position;
-  learn_history_from(peer, /*concerns_servers=*/true);
+  if (!granted.is_outdated) grid_.set_history(peer.status, /*concerns_servers=*/true);
   if (shared_.settings.traces_replicas) {
     shared_.effects.events.push_back(event{severity::info, "servers_assigned"}
                                          .with("replica", peer.name)
                                          .with("serial", message.log_position.serial)
                                          .with("servers", message.servers.size()));
   }
-  return true;
+  return granted;
 }
 
 bool replica_sessions::may_remove(link_id link) const {
@@ -160,6 +190,7 @@ void replica_sessions::advance() {
   for (auto next = replicas_.begin(); next != replicas_.end();) {
     const auto it = next++;
     auto& [endpoints, peer] = *it;
+    note_silence(peer);
     if (shared_.now < peer.deadline) continue;
     if (peer.link) {
       close(peer,
@@ -167,7 +198,7 @@ void replica_sessions::advance() {
     } else if (is_worth_trying(endpoints, peer)) {
       peer.is_found = peer.is_just_lost = false;
       peer.link = link_id{++last_link_};
-      peer.serial_at_link = grid_.history().serial;
+      peer.serial_due = grid_.history().serial;
       peer.deadline = shared_.now + handshake_timeout;
       shared_.effects.new_links.push_back({*peer.link, peer.internal_proxy});
     } else {
@@ -195,8 +226,10 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
   }
   if (source_ == peer.link) source_.reset();
   shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
-  shared_.tell_agent({node_protocol::session_event::kind::closed, shared_.effects.closed_links.back()});
-  peer.is_open = peer.is_named = false;
+  shared_.tell_agent({session_kind::closed, shared_.effects.closed_links.back()});
+  peer.is_open = peer.is_named = peer.is_silent = peer.is_outdated = false;
+  peer.silent_at = instant_never;
+  peer.last_told = {};
   peer.status = {};
   peer.members.clear();
   peer.deadline = shared_.now + peer.retry_backoff.next(retry_delay_max, shared_.random);
@@ -275,12 +308,10 @@ std::vector<std::string> replica_sessions::keepers_beside(const replica& peer) c
 }
 
 bool replica_sessions::dismiss_if_outdated_copy(replica& peer) {
-  const auto& known = grid_.history();
-  const auto found = standing_of(peer.status, known);
-  const bool has_gone_back = found == standing::behind && peer.status.is_master && !peer.is_open &&
-                             peer.status.terms.back().id == known.terms.back().id &&
-                             peer.status.log_position.serial < peer.serial_at_link;
-  if (found != standing::diverged && !has_gone_back) return false;
+  const auto found = grid_.compare_with(peer.status);
+  const bool has_gone_back = found.relation == replication::relation::behind && peer.status.is_master &&
+                             !peer.is_open && found.fork.value() < peer.serial_due;
+  if (found.shortfall != shortfall::by_copy && !has_gone_back) return false;
   const auto keepers = keepers_beside(peer);
   if (keepers.empty()) return false;
   complain_about(peer, fmt::format("node '{0}' stays with replica '{1}', because '{2}' runs on a restored or cloned "
@@ -322,10 +353,65 @@ void replica_sessions::learn_replicas_from(const replica& peer) {
   grid_.add_replicas(peer.status.replicas);
 }
 
-void replica_sessions::learn_history_from(const replica& peer, bool concerns_servers) {
+bool replica_sessions::is_outdated(const replica& peer) const {
+  const auto found = grid_.compare_with(peer.status);
+  switch (found.shortfall) {
+    case shortfall::none: return false;
+    case shortfall::lag:
+    case shortfall::by_copy:
+      // Such a master has a database from a backup. That is the operator's wish if no other replica is left.
+      return !peer.status.is_master || !keepers_beside(peer).empty();
+    case shortfall::by_promotion:
+    case shortfall::given_up:
+      // A master may have been promoted without knowing the later terms. A slave may just be left over.
+      return !peer.status.is_master && found.relation != replication::relation::successor;
+  }
+  return false;
+}
+
+void replica_sessions::review(replica& peer) {
+  follow_source(peer);
+  const auto found = grid_.compare_with(peer.status);
+  // A slave gets each change a moment after its master, so it has until its next message.
+  const auto due = std::exchange(peer.serial_due, grid_.history().serial);
+  const bool is_late = found.fork.value() < due && is_outdated(peer);
+  if (std::exchange(peer.is_outdated, is_late) != is_late) {
+    shared_.tell_agent({is_late ? session_kind::outdated : session_kind::believed, *peer.link});
+  }
+  complain_about_master(peer);
+  auto missing = grid_.missing_changes(found);
+  if (peer.version < node_protocol::version_with_missing_changes || missing == peer.last_told) return;
+  peer.last_told = missing;
+  shared_.effects.messages.push_back({*peer.link, std::move(missing)});
+}
+
+// Otherwise the grid would look healthy while no change reaches this node.
+void replica_sessions::complain_about_master(const replica& peer) {
+  const auto is_believed_master = [](const auto& entry) {
+    return entry.second.is_open && entry.second.status.is_master && !entry.second.is_outdated;
+  };
+  if (std::ranges::any_of(replicas_, is_believed_master)) {
+    if (std::exchange(complains_about_master_, false)) complain(/*text=*/{});
+  } else if (peer.status.is_master) {
+    complains_about_master_ = true;
+    complain_about(
+        peer, fmt::format(
+                  "node '{0}' stays with replica '{1}', because '{2}' lacks changes that the node has seen; "
+                  "bring that replica back, or give those changes up: '{2}' is the master, so restart it with --force",
+                  shared_.settings.facts.name, fmt::join(keepers_beside(peer), "', '"), peer.name));
+  }
+}
+
+void replica_sessions::follow_source(const replica& peer) {
   if (peer.link != source_ || awaits_complete_assignment_ || !may_be_source(peer)) return;
-  if (peer.status.is_master || standing_of(peer.status, grid_.history()) != standing::behind) {
-    grid_.set_history(peer.status, concerns_servers);
+  const auto found = grid_.compare_with(peer.status);
+  awaits_complete_assignment_ = was_source_outdated_
+                                    ? !is_outdated(peer)
+                                    : found.shortfall != shortfall::none || (found.overrules && grid_.keeps_servers());
+  if (awaits_complete_assignment_) {
+    shared_.effects.messages.push_back({*source_, node_protocol::subscription{/*is_wanted=*/true}});
+  } else if (!was_source_outdated_) {
+    grid_.set_history(peer.status, /*concerns_servers=*/false);
   }
 }
 
@@ -339,11 +425,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
     return false;
   }
   const auto& position = peer.status.log_position;
-  const auto found = standing_of(peer.status, grid_.history());
-  const bool is_outdated = found != standing::current;
   if (peer.status.is_master) {
-    // A master that is behind has a database from a backup. That is the operator's wish if no other replica is left.
-    if (is_outdated && !keepers_beside(peer).empty()) return false;
+    if (is_outdated(peer)) return false;
     // If another replica reports a later term of the same database, this master has been deposed.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other = entry.second.status;
@@ -351,8 +434,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
              other.log_position.term > position.term;
     });
   }
-  // After a power cut, old plans are better than none. But they must not replace those of running servers.
-  if (is_outdated && (applied_position_ ? found == standing::diverged : has_running_servers_)) return false;
+  // After a power cut, an outdated slave's plans are better than none; see `keep_newer_servers`.
+  if (applied_position_ && grid_.compare_with(peer.status).shortfall == shortfall::by_copy) return false;
   if (applied_position_ && applied_position_->database == grid_.database()) {
     return std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
   }
@@ -392,14 +475,14 @@ void replica_sessions::choose_source() {
 instant replica_sessions::next_deadline() const noexcept {
   auto next = search_at_;
   if (master_wait_deadline_ > shared_.now) next = std::min(next, *master_wait_deadline_);
-  for (const auto& [endpoints, peer] : replicas_) next = std::min(next, peer.deadline);
+  for (const auto& [endpoints, peer] : replicas_) next = std::min({next, peer.deadline, peer.silent_at});
   return next;
 }
 
-std::vector<node_protocol::replica_address> replica_sessions::open_replicas() const {
-  std::vector<node_protocol::replica_address> out;
+std::vector<replica_contact> replica_sessions::contacts() const {
+  std::vector<replica_contact> out;
   for (const auto& [endpoints, peer] : replicas_) {
-    if (peer.link && peer.is_open) out.push_back({peer.name, peer.internal_proxy});
+    if (peer.link && peer.is_open) out.push_back({{peer.name, peer.internal_proxy}, peer.is_silent, peer.is_outdated});
   }
   return out;
 }

@@ -9,19 +9,18 @@
 
 #include "muster/grid/node/backoff.hpp"
 #include "muster/grid/node/context.hpp"
+#include "muster/grid/node/grid_view.hpp"
 #include "muster/grid/node/own_grid.hpp"
 
 namespace muster::grid_node {
 
-/// A grid node's sessions with the replicas. This class finds the replicas, keeps one link to each, and chooses the
-/// *source*: the replica that tells the node which servers to run. It closes the links to *strangers*, the replicas of
-/// another database, and to outdated copies of its own. docs/internals/protocols/nodes.md has the rules.
+/// A machine's sessions with the replicas. This class finds the replicas, keeps one link to each, and judges for the
+/// node, its agent and its locator which are heard and which are believed. It chooses the *source*: the replica that
+/// tells the node which servers to run. It closes the links to *strangers*, the replicas of another database, and to
+/// outdated copies of its own. docs/internals/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
   replica_sessions(context& shared, own_grid& grid);
-
-  /// Some servers have kept running while the node restarted.
-  void note_running_servers() noexcept { has_running_servers_ = true; }
 
   /// The driver has found a replica; see `ready::wants_search`.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin);
@@ -36,8 +35,8 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::member_list& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Returns whether the node must carry out this assignment. If so, records the assignment's log position.
-  [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
+  /// Returns nothing unless the node must carry out this assignment. Otherwise records its log position.
+  [[nodiscard]] std::optional<authority> accept(link_id link, const node_protocol::assignment& message);
   /// Whether the replica may make the node delete the data of removed servers. Only a master may, and only if its term
   /// is at least `latest_term_`: a later master might have deployed those servers again. `accept` is less strict. It
   /// also takes assignments from a master with an earlier term, such as one that was restored from a backup.
@@ -55,7 +54,8 @@ class replica_sessions {
   void close_all();
 
   [[nodiscard]] std::vector<link_id> open_links() const;
-  [[nodiscard]] std::vector<node_protocol::replica_address> open_replicas() const;
+  [[nodiscard]] std::vector<replica_contact> contacts() const;
+  [[nodiscard]] bool hears_source() const { return source_ && !find(*source_)->is_silent; }
   [[nodiscard]] bool has_assignment() const noexcept { return applied_position_.has_value(); }
 
  private:
@@ -68,8 +68,9 @@ class replica_sessions {
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
-    /// The serial that the node knew when it opened the link. No master's `welcome` can rightly be older.
-    std::uint64_t serial_at_link{0};
+    /// The serial that the node knew when it opened the link, or at the replica's last status or ping. The next message
+    /// cannot rightly be older.
+    std::uint64_t serial_due{0};
     bool is_open{false};
     std::uint32_t version{0};
     std::string name{};
@@ -77,6 +78,11 @@ class replica_sessions {
     node_protocol::replica_status status{};
     std::vector<node_protocol::member> members{};  ///< the last `member_list` of this session
     std::string logged_failure{};                  ///< the same failure is logged only once
+
+    instant silent_at{instant_never};
+    bool is_silent{false};
+    bool is_outdated{false};
+    node_protocol::missing_changes last_told{};
   };
 
   [[nodiscard]] const replica* find(link_id link) const;
@@ -93,7 +99,14 @@ class replica_sessions {
   [[nodiscard]] std::vector<std::string> keepers_beside(const replica& peer) const;
   /// Closes the link to a restored or cloned copy that lacks changes, unless it is all that is left.
   bool dismiss_if_outdated_copy(replica& peer);
-  void learn_history_from(const replica& peer, bool concerns_servers);
+  /// Whether the replica lacks changes that it, or another replica, may yet get.
+  [[nodiscard]] bool is_outdated(const replica& peer) const;
+  /// Call it when the replica has shown its history. Tells the agent and the replica what follows from that.
+  void review(replica& peer);
+  /// Learns the source's history, or subscribes again if its last complete assignment no longer fits that.
+  void follow_source(const replica& peer);
+  void complain_about_master(const replica& peer);
+  void note_silence(replica& peer);
   /// Tells `peer`, the node's other replicas and the log.
   void complain_about(const replica& peer, const std::string& text);
   void complain(const std::string& text);
@@ -113,11 +126,12 @@ class replica_sessions {
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
   std::set<std::string> complained_about_;  ///< the names of strangers
+  bool complains_about_master_{false};
   std::optional<link_id> source_;
   /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
   /// arrive before that one belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
-  bool has_running_servers_{false};
+  bool was_source_outdated_{false};  ///< at its last complete assignment
   std::optional<node_protocol::position> applied_position_;
   std::uint64_t latest_term_{0};  ///< the highest `chosen_term_of` any source in the current database
   /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may

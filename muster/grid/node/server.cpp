@@ -140,8 +140,8 @@ void server::take_next_step() {
     return;
   }
   if (!desired_plan_ || shared_.is_stopping) return;
-  // If the installation has failed, try it again each time that the server is to start.
-  if (installed_plan_ != desired_plan_ || (!install_failure_.empty() && wants_start())) {
+  // If the installation has failed, try it again after a while, and each time that the server is to start.
+  if (installed_plan_ != desired_plan_ || (!install_failure_.empty() && (wants_start() || !restart_at_))) {
     installed_plan_ = mapped_plan_ = desired_plan_;
     install_failure_.clear();
     if (!shared_.settings.maps_users) return install(desired_plan_->user);
@@ -166,8 +166,11 @@ void server::install(const std::string& account) {
 
 void server::fail_install(const error& cause) {
   if (!desired_plan_ || installed_plan_ != desired_plan_) return;  // The plan has changed meanwhile.
-  reported_install_failure_ = install_failure_ = cause.message;
-  effects_.log(severity::error, "server_not_installed").with("message", cause.message);
+  install_failure_ = cause.message;
+  if (std::exchange(reported_install_failure_, cause.message) != cause.message || !run_) {
+    effects_.log(severity::error, "server_not_installed").with("message", cause.message);
+  }
+  restart_at_ = shared_.now + restart_delay_max;  // the cause may pass, and the problem must then end
   if (run_) return;
   fail_start({errc::unavailable, cause.message});
   delay_restart();

@@ -146,6 +146,7 @@ class test_node {
   link_id link;              ///< the connection that `receive`, `ask`, `outcome` and `reported` use
   std::string failing_step;  ///< the name of an action that should fail, such as "spawn"
   std::optional<node_protocol::known_grid> stored_grid;
+  node_protocol::stored_plans plans;
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;
@@ -159,6 +160,10 @@ class test_node {
       return core.handle_action_done(
           {.ticket = action.ticket, .failure = fails ? std::optional{error{errc::storage_full, "full"}} : std::nullopt},
           now);
+    }
+    if (const auto* store = std::get_if<store_plans>(&action.content)) {
+      plans = node_protocol::decode_stored_plans(store->content).value();
+      return core.handle_action_done({.ticket = action.ticket}, now);
     }
     std::string step = std::array{"install", "erase", "store", "spawn", "", ""}[action.content.index()];
     action_done done{.server = action.server, .ticket = action.ticket, .pid = 4711};

@@ -74,13 +74,13 @@ void administration::promote_replica(const requester& caller, const std::string&
                                                       "master's; add it to Muster.Registry.MasterNames on each",
                                                       name)}));
   }
-  ports_.service.promote_replica(
+  ports_.service.roles().promote(
       name, force,
       as_admin_outcome(with_audit({caller, "promote_replica", name, force ? "forced" : ""}, std::move(answer))));
 }
 
 void administration::pause_takeover(const requester& caller, bool pauses, done answer) const {
-  ports_.service.pause_takeover(
+  ports_.service.roles().pause_takeover(
       pauses,
       as_admin_outcome(with_audit({caller, pauses ? "pause_takeover" : "resume_takeover", settings_.instance_name},
                                   std::move(answer))));
@@ -88,7 +88,7 @@ void administration::pause_takeover(const requester& caller, bool pauses, done a
 
 void administration::forget_replica(const requester& caller, const std::string& name, done answer) const {
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  ports_.service.retire_replica(
+  ports_.service.roles().retire(
       name, [audited = with_audit({caller, "forget_replica", name}, std::move(answer))](const result<void>& outcome) {
         outcome ? audited({}) : audited(refuse(outcome.error()));
       });

@@ -164,11 +164,11 @@ class administration : public std::enable_shared_from_this<administration> {
   void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                   done answer) const;
 
-  /// See `service::retire_replica`.
+  /// See `role_keeper::retire`.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
   /// See `service::retire_agent`.
   void forget_agent(const requester& caller, const std::string& name, done answer) const;
-  /// See `service::promote_replica`.
+  /// See `role_keeper::promote`.
   void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;
   void pause_takeover(const requester& caller, bool pauses, done answer) const;
 

@@ -9,8 +9,8 @@
 
 #include "muster/base/executor.hpp"
 #include "muster/grid/catalog/change.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/registry/requester.hpp"
-#include "muster/grid/replication/position.hpp"
 
 namespace muster::registry {
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/grid/deployment/node_tracker.hpp"
+#include "muster/grid/node/protocol/histories.hpp"
 
 namespace muster::registry {
 namespace {
@@ -12,7 +13,7 @@ deployment::replica_state to_replica_state(const published_state& state, const r
       .catalog = state.view.state, .is_serving = state.is_serving, .accepts_changes = state.accepts_changes};
   replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
   replica.status.log_position = {history.database, history.terms.current().number, history.last.value()};
-  replica.status.terms = terms_for_nodes(history);
+  replica.status.terms = node_protocol::terms_of(history);
   for (const auto& endpoints : state.replicas->replicas) {
     replica.status.replicas.push_back({endpoints.published.name, endpoints.published.internal});
   }
@@ -28,15 +29,6 @@ void run_callback(Callbacks& callbacks, deployment::ticket ticket, Outcome outco
 }
 
 }  // namespace
-
-std::vector<node_protocol::term_start> terms_for_nodes(const replication::history& history) {
-  std::vector<node_protocol::term_start> out;
-  for (const auto& [term, first] : history.terms.steps()) {
-    out.push_back(
-        {term.number, term.id, first.value(), term.is_begun_by_copy(), /*is_replicated=*/history.replicated >= first});
-  }
-  return out;
-}
 
 node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
                              deployment::options options, grid_state_observer publish, session_observer for_agents)

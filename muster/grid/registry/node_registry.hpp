@@ -26,9 +26,6 @@ struct ready;
 
 namespace muster::registry {
 
-/// See `node_protocol::replica_status::terms`.
-[[nodiscard]] std::vector<node_protocol::term_start> terms_for_nodes(const replication::history& history);
-
 /// Manages the node daemons for this replica: their sessions, the servers assigned to them, and requests to them. Any
 /// thread may call it.
 ///

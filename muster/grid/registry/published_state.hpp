@@ -66,13 +66,15 @@ struct published_state {
   /// healthy servers.
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
-  bool is_stuck{false};                                    ///< see `publisher::show_successor`
+  bool is_stalled{false};                                  ///< see `publisher::show_stall`
+  bool is_stuck{false};                                    ///< it is stalled, and another master has taken over
   bool is_moving{false};                                   ///< from IceGrid
 
   /// Whether a change can be made here now, or be passed on to a master that can make it.
   [[nodiscard]] bool is_writable() const {
     const auto* master = replicas->find(master_name);
-    return (accepts_changes || phase == replication::phase::active) && master != nullptr && !master->refuses_changes;
+    return (accepts_changes || phase == replication::phase::active) && master != nullptr && !master->refuses_changes &&
+           !is_stalled;
   }
 
   /// Fails with `incompatible` if the master has announced a version before `needed`, such as "0.3". Succeeds if there

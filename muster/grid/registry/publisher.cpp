@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
+#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 namespace {
@@ -117,22 +118,44 @@ void publisher::republish_if_trouble_changed() {
   }
 }
 
-void publisher::show_successor(std::shared_ptr<const published_state> seen, const std::string& successor) {
-  if (successor == name_ || successor == seen->master_name) return;
-  std::vector<locator::active_replica> replicas;
-  for (const auto& replica : seen->replicas->replicas) {
-    replicas.emplace_back(replica.published).is_master = replica.published.name == successor;
-  }
+void publisher::show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
   auto state = std::make_shared<published_state>(*seen);
-  state->view.builtins = locator::well_known::make(instance_name_, name_, replicas, /*last_master=*/nullptr);
-  state->role = replication::role::slave;
-  state->phase = replication::phase::stepped_down;
-  state->accepts_changes = false;
-  state->is_stuck = true;
-  state->master_name = state->last_master_name = successor;
-  state->trouble =
-      fmt::format("'{}' is stuck, probably in a write to its disk, and '{}' has taken over", name_, successor);
+  state->is_stalled = true;
+  state->trouble = fmt::format("'{}' is stuck, probably in a write to its disk", name_);
+  if (!successor.empty()) {
+    if (successor == name_ || successor == seen->master_name) return;
+    std::vector<locator::active_replica> replicas;
+    for (const auto& replica : seen->replicas->replicas) {
+      replicas.emplace_back(replica.published).is_master = replica.published.name == successor;
+    }
+    state->view.builtins = locator::well_known::make(instance_name_, name_, replicas, /*last_master=*/nullptr);
+    state->role = replication::role::slave;
+    state->phase = replication::phase::stepped_down;
+    state->accepts_changes = false;
+    state->is_stuck = true;
+    state->master_name = state->last_master_name = successor;
+    state->trouble += fmt::format(", and '{}' has taken over", successor);
+  }
+  constexpr auto kind = problems::kind::disk_failing;
+  state->problems.set(
+      catalog::ref<problems::problem>{new problems::problem{problems::problem::key_of(kind, "replica", name_),
+                                                            {kind, "replica " + state->trouble},
+                                                            "replica",
+                                                            name_,
+                                                            wall_clock_ms_()}});
   current_.compare_exchange_strong(seen, std::move(state));
+}
+
+result<void> publisher::check_all_run(const std::string& needed) const {
+  if (needed.empty()) return {};
+  for (const auto& replica : replica_views()) {
+    if (replica.name == name_ || is_at_least(replica.condition.version, needed)) continue;
+    return fail(errc::incompatible,
+                "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
+                "replicas forget`",
+                needed, replica.name);
+  }
+  return {};
 }
 
 void publisher::confirm_services() {

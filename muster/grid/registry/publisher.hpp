@@ -53,15 +53,17 @@ class publisher {
   void set_move_trouble(const std::string& trouble);
   /// Sets `published_state::knows_services` for good, once no node is awaited.
   void confirm_services();
-  /// For a master whose strand is stuck, so from any thread: leads clients to the replica that has taken over. Does
-  /// nothing unless `seen` is still the current state.
-  void show_successor(std::shared_ptr<const published_state> seen, const std::string& successor);
+  /// For a replica whose strand is stuck, so from any thread: shows that as a problem until the strand's next turn.
+  /// With a `successor`, it leads clients to that master. Does nothing unless `seen` is still the current state.
+  void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor);
   /// Publishes the problems that follow from the published state. Call it once all parts of that state agree.
   void update_problems();
 
   [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
   /// The active replicas and this one. A master adds the other slaves that it remembers.
   [[nodiscard]] std::vector<problems::replica_view> replica_views() const;
+  /// Fails with `incompatible` unless all other replicas run at least the release `needed`, such as "0.3".
+  [[nodiscard]] result<void> check_all_run(const std::string& needed) const;
 
  private:
   /// Returns nothing if this replica has never met a master.

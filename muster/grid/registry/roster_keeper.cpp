@@ -23,7 +23,10 @@ void roster_keeper::follow(const std::vector<agents::presence_change>& changes, 
   for (const auto& change : changes) roster_.handle(change, now_ms);
   if (std::exchange(replicas_, state.replicas) != state.replicas) {
     for (const auto& replica : replicas_->replicas) {
-      roster_.handle_peer(replica.roster, now_ms);
+      // Only its own replica misses the agent of a server, so no other would ever hear that it is back.
+      auto word = replica.roster;
+      word.lost.erase(replica.published.name);
+      roster_.handle_peer(word, now_ms);
       for (const auto& agent : replica.roster.forgotten) hub_.forget(agent);
     }
   }

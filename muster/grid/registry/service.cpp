@@ -5,7 +5,6 @@
 
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/new_descriptors.hpp"
-#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 namespace {
@@ -84,6 +83,7 @@ service::service(const service_options& options, const ports& dependencies, std:
               options.arbiter_endpoints,
               dependencies.roster,
               {dependencies.strand, dependencies.log, publisher_, nodes_, waker_, dependencies.wall_clock_ms}},
+      roles_{{dependencies.strand, driver_, publisher_}, options.nodes.arrival_timeout},
       accepts_deployments_{options.accepts_deployments},
       old_sessions_end_{instant{} + options.nodes.session_timeout} {}
 
@@ -170,12 +170,12 @@ void service::turn() {
   audit_.tick(now);
   strand_.wake_at(std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
                             audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
-                            agents_.next_deadline()}));
+                            agents_.next_deadline(), roles_.next_deadline()}));
 }
 
 void service::follow_role(instant now) {
   const auto& replica = driver_.replica();
-  last_contact_ = replica.accepts_changes() ? now : std::max(last_contact_.load(), replica.last_contact());
+  roles_.turn(now);
   if (const auto database = replica.history().database; driver_.is_serving() && database != served_database_) {
     if (!std::exchange(served_database_, database).is_none()) on_other_database_(database);
   }
@@ -183,20 +183,15 @@ void service::follow_role(instant now) {
     awaits_founding_ = !awaits_founding_;
     listener_.on_awaits_founding(awaits_founding_);
   }
-  const bool refuses_changes = replica.current_phase() == replication::phase::serving && !replica.can_acknowledge(now);
+  const bool refuses_changes =
+      replica.current_phase() == replication::phase::serving &&
+      (!replica.can_acknowledge(now) || publisher_.own_endpoints().condition.has_failing_disk());
   if (refuses_changes != publisher_.own_endpoints().refuses_changes) {
     auto endpoints = publisher_.own_endpoints();
     endpoints.refuses_changes = refuses_changes;
     announce(endpoints);
     strand_.post([] {});  // the next turn sends it
   }
-}
-
-duration service::staleness() const {
-  const auto state = current();
-  if (state->role == replication::role::master && !state->master_name.empty()) return {};
-  const instant contact = last_contact_;
-  return contact == instant::min() ? duration::max() : std::max(strand_.now() - contact, duration{});
 }
 
 void service::follow_services() {
@@ -279,9 +274,9 @@ void service::propose_here(const catalog::change& change, change_done done) {
                      "applications cannot change during the move from IceGrid, because its nodes would delete the "
                      "servers that its registry does not know; finish the move first"));
   }
-  const auto checked = check_all_run(std::string{catalog::version_needed_for(change)});
+  const auto checked = publisher_.check_all_run(std::string{catalog::version_needed_for(change)});
   if (!checked) return done(fail(checked.error()));
-  if (const auto all_are_new = deploys(change) ? check_all_run("0.3") : result<void>{}; !all_are_new) {
+  if (const auto all_are_new = deploys(change) ? publisher_.check_all_run("0.3") : result<void>{}; !all_are_new) {
     if (deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
   }
   driver_.propose(change, std::move(done));
@@ -297,18 +292,6 @@ void service::repeat_from_icegrid(catalog::change change, std::string adapter, c
     registrar_.has_seen(adapter) ? (*shared_done)(replication::serial{}) : propose_here(change, *shared_done);
   });
   if (!posted) (*shared_done)(fail(posted.error()));
-}
-
-result<void> service::check_all_run(const std::string& needed) const {
-  if (needed.empty()) return {};
-  for (const auto& replica : publisher_.replica_views()) {
-    if (replica.name == name_ || is_at_least(replica.condition.version, needed)) continue;
-    return fail(errc::incompatible,
-                "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
-                "replicas forget`",
-                needed, replica.name);
-  }
-  return {};
 }
 
 void service::barrier(change_done done) {
@@ -365,7 +348,12 @@ void service::set_cluster(std::shared_ptr<const services::cluster_state> cluster
 void service::set_condition(node_protocol::daemon_condition condition) {
   strand_.post([this, condition = std::move(condition)] {
     auto endpoints = publisher_.own_endpoints();
-    if (std::exchange(endpoints.condition, condition) != condition) announce(endpoints);
+    const auto before = std::exchange(endpoints.condition, condition);
+    if (before != condition) announce(endpoints);
+    // An idle master would keep its role until a change meets the disk, and balancers send it none.
+    if (condition.has_failing_disk() && !before.has_failing_disk()) {
+      roles_.hand_over(/*attempts=*/1, [](const auto&) {});
+    }
   });
 }
 
@@ -383,59 +371,14 @@ void service::announce(const replica_endpoints& endpoints) {
 
 void service::list_replicas(
     std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done) {
+  if (const auto state = current(); state->is_stalled) {
+    replication::status status;
+    status.role = state->role;
+    status.master_name = state->master_name;
+    if (!state->term.is_none()) status.history.terms.begin(state->term, replication::serial{1});
+    return done({{.name = name_, .condition = state->replicas->find(name_)->condition}}, status);
+  }
   strand_.post([this, done = std::move(done)] { done(publisher_.replica_views(), driver_.replica().status()); });
-}
-
-void service::promote_replica(const std::string& name, bool force, change_done done) {
-  strand_.post([this, name, force, done = std::move(done)] {
-    if (const auto checked = check_all_run("0.2"); !checked) return done(fail(checked.error()));
-    if (current()->accepts_changes && !publisher_.own_endpoints().driven_rollouts.empty()) {
-      return done(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
-    }
-    driver_.promote(name, force, after_turn(done));
-  });
-}
-
-void service::pause_takeover(bool pauses, change_done done) {
-  strand_.post([this, pauses, done = std::move(done)] { driver_.pause_takeover(pauses, after_turn(done)); });
-}
-
-void service::hand_over(int attempts, std::function<void(const result<void>&)> done) {
-  strand_.post([this, attempts, done = std::move(done)] {
-    const auto& replica = driver_.replica();
-    const auto record = replica.status().record;
-    if (!record || record->is_paused) return done({});
-    const auto successor = std::ranges::find_if(
-        record->slaves, [&](const auto& slave) { return replica.slave_peer(slave.name).has_value(); });
-    if (successor == record->slaves.end()) return done({});
-    driver_.promote(successor->name, /*force=*/false,
-                    [this, attempts, done](const result<replication::serial>& outcome) {
-                      if (outcome) return done({});
-                      attempts > 1 && driver_.replica().accepts_changes() ? hand_over(attempts - 1, done)
-                                                                          : done(fail(outcome.error()));
-                    });
-  });
-}
-
-service::change_done service::after_turn(change_done done) {
-  return [this, done = std::move(done)](const result<replication::serial>& outcome) {
-    if (!strand_.post([done, outcome] { done(outcome); })) done(outcome);
-  };
-}
-
-void service::retire_replica(const std::string& name, std::function<void(const result<void>&)> done) {
-  strand_.post([this, name, done = std::move(done)] {
-    const auto views = publisher_.replica_views();
-    const auto found = std::ranges::find(views, name, &problems::replica_view::name);
-    if (found == views.end()) return done(fail(errc::not_found, "no replica is named '{}'", name));
-    if (found->presence != problems::replica_presence::missing) {
-      return done(fail(errc::conflict, "replica '{}' is running; stop it first", name));
-    }
-    const auto known = *std::ranges::find(driver_.replica().known_replicas(), name, &replication::replica_info::name);
-    driver_.replica().forget_replica(known, strand_.now());
-    publisher_.republish();
-    strand_.post([done] { done({}); });  // the end of this turn stores the change
-  });
 }
 
 void service::retire_agent(const std::string& name, std::function<void(const result<void>&)> done) {

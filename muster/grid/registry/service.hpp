@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,6 +19,7 @@
 #include "muster/grid/registry/replica_inspections.hpp"
 #include "muster/grid/registry/replica_metrics.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/registry/role_keeper.hpp"
 #include "muster/grid/registry/session_registry.hpp"
 #include "muster/grid/registry/transport.hpp"
 
@@ -112,8 +112,6 @@ class service {
   /// proved to be the master since. Only then may a caller be told what an earlier `current()` has shown, such as
   /// "there is nothing to remove". Fails like `propose`.
   void barrier(change_done done);
-  /// How old this replica's copy may be: zero on a master, and `duration::max()` if it has not reached one yet.
-  [[nodiscard]] duration staleness() const;
 
   /// Registers a server's adapter or process object. See `registrar`.
   void register_adapter(adapter_registration registration, registration_done done);
@@ -124,6 +122,7 @@ class service {
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
+  [[nodiscard]] role_keeper& roles() noexcept { return roles_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   [[nodiscard]] instance_registry& instances() noexcept { return instances_; }
   [[nodiscard]] agent_registry& agents() noexcept { return agents_; }
@@ -149,20 +148,13 @@ class service {
   /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.
   void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
-  /// Passes `publisher::replica_views` and the status of the same moment to `done`.
+  /// Passes `publisher::replica_views` and the status of the same moment to `done`. A stalled replica lists only
+  /// itself.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
-  /// See `replica::handle_promotion`. Also fails during a rollout, and while a replica is too old.
-  void promote_replica(const std::string& name, bool force, change_done done);
-  /// See `replica::handle_takeover_pause`.
-  void pause_takeover(bool pauses, change_done done);
-  /// Before a stop: a master hands over to a slave that would take over anyway. Succeeds if there is none.
-  void hand_over(int attempts, std::function<void(const result<void>&)> done);
-  /// See `publisher::show_successor`.
-  void show_successor(std::shared_ptr<const published_state> seen, const std::string& successor) {
-    publisher_.show_successor(std::move(seen), successor);
+  /// See `publisher::show_stall`.
+  void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
+    publisher_.show_stall(std::move(seen), successor);
   }
-  /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
-  void retire_replica(const std::string& name, std::function<void(const result<void>&)> done);
   /// Makes all replicas stop missing an agent. Fails with `not_found`, or with `conflict` while the agent answers.
   void retire_agent(const std::string& name, std::function<void(const result<void>&)> done);
 
@@ -194,9 +186,7 @@ class service {
   void turn();
   /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
-  [[nodiscard]] result<void> check_all_run(const std::string& needed) const;
-  /// The end of the turn publishes the new roles, which the caller must then see.
-  [[nodiscard]] change_done after_turn(change_done done);
+
   void propose_here(const catalog::change& change, change_done done);
   void follow_services();
   /// Tells the other replicas which slaves and agents this one misses, and whose data it disputes.
@@ -226,6 +216,7 @@ class service {
   instance_registry instances_;
   waker waker_;
   agent_registry agents_;
+  role_keeper roles_;
   bool accepts_deployments_;
   /// When nodes give up the sessions that they had before this machine's boot, at which the strand's clock begins.
   instant old_sessions_end_;
@@ -235,7 +226,6 @@ class service {
   bool had_database_{false};         ///< at the start
   bool has_started_serving_{false};  ///< `listener::on_serving` has been called
   bool awaits_founding_{false};
-  std::atomic<instant> last_contact_{instant::min()};  ///< with a master, which may have been this replica
   bool is_stopped_{false};
 };
 

@@ -1,4 +1,4 @@
-muster_folder(TOGETHER BUSY THREADS store DEPENDS os
+muster_folder(TOGETHER BUSY THREADS store DEPENDS grid/lineage os
     ALONE store/durability.test.cpp store/lmdb_store.test.cpp
     LIBRARIES PkgConfig::LMDB PkgConfig::XXHASH
     TEST_LIBRARIES muster_test_support)

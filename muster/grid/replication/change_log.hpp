@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::replication {

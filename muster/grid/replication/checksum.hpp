@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "muster/base/bytes.hpp"
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 
 /// The checksums of stored records, which are part of the database's format and of the protocol. Each covers the
 /// record's place too. They detect accidents, and are no protection against attackers.

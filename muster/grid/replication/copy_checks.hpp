@@ -1,18 +1,15 @@
 #pragma once
 
+#include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/messages.hpp"
 
-/// Pure functions that tell a restored or cloned copy of a database from the *original*: the history that went on
-/// without it. All arguments have the same database. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
+/// Pure functions that decide between a restored or cloned copy of a database and the *original*: the history that
+/// went on without it. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
 namespace muster::replication {
 
-/// Whether `copy` has terms that `original` lacks, all begun by copies. If that also holds the other way round, two
-/// replicas must hold a change of `original` alone. The numbers of such terms prove nothing.
-[[nodiscard]] bool is_copy_beside(const history& copy, const history& original) noexcept;
-
 /// Whether the grid has gone on with the copy: two replicas hold a change of it, or a slave follows it while the
-/// original has nothing to lose. Requires `is_copy_beside`.
+/// original has nothing to lose. `compare` must have found the copy.
 [[nodiscard]] bool has_succeeded(const self_description& copy, const self_description& original) noexcept;
 
 /// Whether `other` is a copy that must give way to `self`.

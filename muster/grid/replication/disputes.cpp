@@ -7,17 +7,17 @@ namespace {
 
 /// An empty text if the two agree, and nothing if that cannot be told now.
 std::optional<std::string> find_dispute(const self_description& self, const self_description& other) {
-  const auto& own = self.history;
-  if (other.history.database != own.database) return "";
+  const auto found = compare(self.history, other.history);
+  if (!found.has_same_database()) return "";
   const bool has_started_as_master = other.phase == phase::serving || other.phase == phase::stepped_down;
-  const bool is_twin = self.role == role::master && other.history.terms == own.terms;
-  if (has_started_as_master && (is_twin || is_copy_beside(other.history, own)) &&
+  const bool is_twin = self.role == role::master && found.has_same_terms();
+  if (has_started_as_master && (is_twin || found.copy == copy_side::other) &&
       (self.phase == phase::serving || self.phase == phase::active)) {
     return "a second master runs under this name on a restored or cloned database; stop it, or start it once with "
            "--initdb-from-replica, which saves its own changes to a file";
   }
   if (!self.evidence.digest || !other.evidence.digest) return "";
-  if (other.history.last != own.last || fork_point(own, other.history) != own.last) return std::nullopt;
+  if (other.history.last != found.fork || self.history.last != found.fork) return std::nullopt;
   if (self.evidence.digest == other.evidence.digest) return "";
   return fmt::format(
       "its rows differ from those of '{}' after the same change; compare their `muster db export`, and start the wrong "

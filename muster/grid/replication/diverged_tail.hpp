@@ -5,7 +5,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::replication {

@@ -6,9 +6,9 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/replication/options.hpp"
-#include "muster/grid/replication/position.hpp"
 
 namespace muster::replication {
 

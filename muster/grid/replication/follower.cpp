@@ -81,10 +81,9 @@ bool follower::is_copy_source(const self_description& other) const {
 }
 
 bool follower::is_suitable(const self_description& master) const {
-  const history& own_history = shared_.history();
+  const auto found = compare(shared_.history(), master.history);
   return is_serving_master(master) &&
-         (!own_history.has_database() || master.history.database == own_history.database) &&
-         master.history.terms.current().number >= own_history.terms.current().number;
+         (found.has_same_database() ? found.relation != relation::predecessor : !shared_.history().has_database());
 }
 
 void follower::handle_discovery_complete(std::uint64_t round, instant now) { discovery_.handle_complete(round); }
@@ -112,12 +111,13 @@ follow_verdict follower::check_against_loss(const self_description& master) cons
 bool follower::is_passed_over(const self_description& master) const {
   return std::ranges::any_of(discovery_.answers(), [&](const discovery::answer& rival) {
     const auto& other = rival.replica;
-    if (!is_serving_master(other) || other.history.database != master.history.database) return false;
-    if (other.history.terms == master.history.terms) return outranks_twin(other, master);
+    const auto found = compare(master.history, other.history);
+    if (!is_serving_master(other) || !found.has_same_database()) return false;
+    if (found.has_same_terms()) return outranks_twin(other, master);
     // Of two masters that both go on, a slave stays with its own.
-    const bool is_of_original = shared_.history().has_database() && is_copy_beside(master.history, shared_.history());
+    const bool is_of_original = compare(shared_.history(), master.history).copy == copy_side::other;
     return is_stray_copy(master, other) ||
-           (is_copy_beside(master.history, other.history) && is_of_original && other.evidence.has_active_slaves);
+           (found.copy == copy_side::own && is_of_original && other.evidence.has_active_slaves);
   });
 }
 
@@ -317,9 +317,9 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
     if (received.plan == catch_up_plan::snapshot && received.from.history.has_database()) {
       // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
       // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
-      verdict.has_tail = self.history.has_database() && self.history.database == received.from.history.database &&
-                         self.history.last > fork_point(self.history, received.from.history);
-      verdict.fork = fork_point(self.history, received.from.history);
+      const auto found = compare(self.history, received.from.history);
+      verdict.has_tail = found.has_same_database() && self.history.last > found.fork;
+      verdict.fork = found.fork;
       return true;
     }
     text = fmt::format("replica '{}' offers no snapshot", received.from.name);
@@ -425,9 +425,8 @@ void follower::observe(const self_description& other, instant now) {
     if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }
-  const history& master_history = session_->master.history;
-  if (other.history.database == master_history.database && !is_copy_beside(other.history, master_history) &&
-      other.history.terms.current().number > master_history.terms.current().number) {
+  const auto found = compare(session_->master.history, other.history);
+  if (found.relation == relation::successor && found.copy != copy_side::other) {
     const std::string text =
         fmt::format("'{}' is master in the higher term {}", other.name, other.history.terms.current());
     end_session(refusal::lower_term, text);

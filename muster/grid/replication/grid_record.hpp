@@ -6,8 +6,8 @@
 #include <vector>
 #include "muster/base/result.hpp"
 #include "muster/base/uuid.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/messages.hpp"
-#include "muster/grid/replication/position.hpp"
 
 namespace muster::replication {
 

@@ -33,17 +33,16 @@ std::string running_master_message(const self_description& master) {
 
 /// Whether `other` runs on a copy of the database that will give way once `self` serves.
 bool gives_way(const self_description& other, const self_description& self, const durable_meta& meta) {
-  if (!self.history.has_database() || other.history.database != self.history.database) return false;
+  const auto found = compare(self.history, other.history);
   if (is_stray_copy(other, self)) {
     // In a grid without slaves, no second replica can show that the master has moved to another machine.
-    const serial fork = fork_point(self.history, other.history);
-    const bool has_moved = meta.known_replicas.empty() && is_serving_master(other) && self.history.last == fork &&
-                           other.history.last > fork;
+    const bool has_moved = meta.known_replicas.empty() && is_serving_master(other) && self.history.last == found.fork &&
+                           other.history.last > found.fork;
     return !has_moved;
   }
-  const bool is_twin = other.role == role::master && other.history.terms == self.history.terms;
+  const bool is_twin = other.role == role::master && found.has_same_terms();
   const bool may_go_first =
-      self.history.last > other.history.last || (meta.last_role == role::master && other.phase == phase::stepped_down);
+      found.relation == relation::behind || (meta.last_role == role::master && other.phase == phase::stepped_down);
   return is_twin && may_go_first && outranks_twin(self, other);
 }
 
@@ -67,31 +66,37 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
                                      : std::string{"created one"},
         other.name);
   }
-  if (other.history.has_database() && other.history.database != self.history.database) {
-    if (!is_live_master(other)) {
-      return {};  // A slave with another database will be refused later. It must not prevent this start.
-    }
-    return fmt::format(
-        "'{}' is a master with the same locator, but of database {}; this replica has database {}. Correct "
-        "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
-        other.name, other.history.database, self.history.database);
-  }
+
   if (!other.history.has_database() || gives_way(other, self, meta)) return {};
   if (is_serving_master(other) && is_stray_copy(self, other)) return copy_message(other);
 
-  const term own_term = self.history.terms.current();
+  const auto found = compare(self.history, other.history);
   const term other_term = other.history.terms.current();
-  if (other_term.number > own_term.number) {
-    return fmt::format(
-        "{} '{}' has term {}, but this replica has only term {}: another master has taken over. Start this replica as "
-        "a slave, or with --force to become master in a higher term",
-        to_string(other.role), other.name, other_term, own_term);
+  switch (found.relation) {
+    case relation::other_database:
+      // A slave with another database will be refused later. It must not prevent this start.
+      if (!is_live_master(other)) return {};
+      return fmt::format(
+          "'{}' is a master with the same locator, but of database {}; this replica has database {}. Correct "
+          "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
+          other.name, other.history.database, self.history.database);
+    case relation::successor:
+      return fmt::format(
+          "{} '{}' has term {}, but this replica has only term {}: another master has taken over. Start this replica "
+          "as "
+          "a slave, or with --force to become master in a higher term",
+          to_string(other.role), other.name, other_term, self.history.terms.current());
+    case relation::rival:
+      if (is_live_master(other)) return split_brain_message(self, other);
+      break;
+    case relation::same:
+    case relation::behind:
+    case relation::ahead:
+      if (is_live_master(other)) return running_master_message(other);
+      break;
+    case relation::predecessor: break;
   }
-  if (is_live_master(other)) {
-    if (other_term.number == own_term.number && other_term.id != own_term.id) return split_brain_message(self, other);
-    if (other_term == own_term) return running_master_message(other);
-  }
-  const bool other_has_lower_term = other_term.number < own_term.number;
+  const bool other_has_lower_term = found.relation == relation::predecessor;
   // If `other` has a lower term, this replica or its master has taken over from the master of that term. The takeover
   // is final once the new term has a change or a slave. Only until then is `previous_terms` set.
   const bool is_takeover_final = other_has_lower_term && !meta.previous_terms;
@@ -100,7 +105,7 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
       other_term.number <= meta.abandoned->term && other.history.last <= meta.abandoned->last) {
     return {};  // An earlier start with --force has given up the changes of `other`.
   }
-  const serial fork = fork_point(self.history, other.history);
+  const serial fork = found.fork;
   // Callers may have been told that the changes up to `acknowledged` succeeded. Those up to `replicated` were also
   // stored on a second replica. A final takeover has given up the changes that only `other` ever had.
   const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
@@ -121,8 +126,7 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
 
 /// Whether `other` is a master that `self` has replaced. Such a master steps down as soon as it meets `self`.
 bool is_predecessor(const self_description& other, const self_description& self) {
-  return other.role == role::master && self.history.has_database() && other.history.database == self.history.database &&
-         other.history.terms.current().number < self.history.terms.current().number;
+  return other.role == role::master && compare(self.history, other.history).relation == relation::predecessor;
 }
 
 }  // namespace
@@ -145,7 +149,8 @@ std::string duplicate_name_message(std::string_view name) {
 follow_verdict check_follow(const self_description& slave, const self_description& master) {
   follow_verdict out;
   if (!slave.history.has_database()) return out;
-  if (slave.history.database != master.history.database) {
+  const auto found = compare(slave.history, master.history);
+  if (!found.has_same_database()) {
     out.refused = refusal::other_database;
     out.message = fmt::format(
         "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the "
@@ -159,14 +164,15 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   const term master_term = master.history.terms.current();
   // A copy that the grid has not gone on with may return to the original, whatever the number of its term.
   const bool returns = is_stray_copy(slave, master);
-  if (master_term.number < slave_term.number && !returns) {
+  if (found.relation == relation::predecessor && !returns) {
     out.refused = refusal::lower_term;
     out.message = fmt::format(
-        "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over. Restart '{}' as a slave",
-        master.name, master_term, slave.name, slave_term, master.name);
+        "master '{0}' has term {1}, but slave '{2}' knows term {3}: another master has taken over. Restart '{0}' as a "
+        "slave. If it stays the master, that term is lost: start '{2}' once with --initdb-from-replica {0}",
+        master.name, master_term, slave.name, slave_term);
     return out;
   }
-  if (master_term.number == slave_term.number && master_term.id != slave_term.id && !returns) {
+  if (found.relation == relation::rival && !returns) {
     out.refused = refusal::split_brain;
     out.message = fmt::format(
         "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
@@ -176,12 +182,12 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
         master.name, master_term, slave.name, slave_term, slave.name, master.name, master.name);
     return out;
   }
-  out.fork = fork_point(slave.history, master.history);
+  out.fork = found.fork;
   out.has_tail = slave.history.last > out.fork;
   // The slave may drop changes that no other replica ever had: the operator accepted their loss by promoting another
   // replica. But it must not drop changes that were replicated. Nor any others, if no operator has chosen the master's
   // history: a slave does not know of the last acknowledgement.
-  const bool is_unchosen = is_copy_beside(master.history, slave.history) || master.history.terms == slave.history.terms;
+  const bool is_unchosen = found.copy == copy_side::other || found.has_same_terms();
   const serial kept = is_unchosen ? slave.history.last : slave.history.replicated;
   if (kept > out.fork) {
     out.refused = refusal::lost_acknowledged;
@@ -251,45 +257,44 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
 }
 
 std::optional<std::string> reason_to_step_down(const self_description& self, const self_description& other) {
-  if (!other.history.has_database() || other.history.database != self.history.database ||
-      other.incarnation == self.incarnation) {
-    return std::nullopt;
-  }
-  const term own_term = self.history.terms.current();
-  const term other_term = other.history.terms.current();
+  if (other.incarnation == self.incarnation) return std::nullopt;
+  const auto found = compare(self.history, other.history);
   // A starting master first asks the other replicas whether it may serve, and then stores its role.
   const bool is_starting_or_read_only =
       other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
   if (other.role == role::master && is_starting_or_read_only) return std::nullopt;
   // A master before 0.4.0, which sends no digest, steps down itself.
   if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
-  if (is_copy_beside(other.history, self.history) && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
+  if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;
   }
-  if (other.role == role::slave && other.history.terms == self.history.terms &&
-      other.history.last > self.history.last) {
-    return fmt::format(
-        "slave '{0}' has changes up to {1}, but this master only up to {2}: its disk has returned to an older state. "
-        "Promote '{0}', or restart this replica with --force, which discards the missing changes",
-        other.name, other.history.last, self.history.last);
-  }
-  if (other_term.number > own_term.number) {
-    return fmt::format(
-        "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts no "
-        "more changes; restart it as a slave",
-        to_string(other.role), other.name, other_term, own_term);
-  }
+  const term other_term = other.history.terms.current();
   const bool is_started_master =
       other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
-  if (is_started_master && other_term.number == own_term.number) {
-    if (other_term.id != own_term.id) return split_brain_message(self, other);
-    if (outranks_twin(self, other)) return std::nullopt;
-    return fmt::format(
-        "'{}' is also master of term {}: the same database was started twice. This one accepts no more changes, so "
-        "stop it. If it is the one to keep, stop the other and restart this one with --force",
-        other.name, other_term);
+  switch (found.relation) {
+    case relation::other_database:
+    case relation::predecessor: return std::nullopt;
+    case relation::successor:
+      return fmt::format(
+          "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts "
+          "no "
+          "more changes; restart it as a slave",
+          to_string(other.role), other.name, other_term, self.history.terms.current());
+    case relation::rival: return is_started_master ? std::optional{split_brain_message(self, other)} : std::nullopt;
+    case relation::ahead:
+      if (other.role != role::slave) break;
+      return fmt::format(
+          "slave '{0}' has changes up to {1}, but this master only up to {2}: its disk has returned to an older state. "
+          "Promote '{0}', or restart this replica with --force, which discards the missing changes",
+          other.name, other.history.last, self.history.last);
+    case relation::same:
+    case relation::behind: break;
   }
-  return std::nullopt;
+  if (!is_started_master || outranks_twin(self, other)) return std::nullopt;
+  return fmt::format(
+      "'{}' is also master of term {}: the same database was started twice. This one accepts no more changes, so "
+      "stop it. If it is the one to keep, stop the other and restart this one with --force",
+      other.name, other_term);
 }
 
 }  // namespace muster::replication

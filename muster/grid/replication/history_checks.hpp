@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/replication/options.hpp"
-#include "muster/grid/replication/position.hpp"
 
 /// Pure functions that compare replicas and decide whether a slave may follow a master, and whether a master may start
 /// or must step down. Master and slave call the same functions, so both report a refusal with the same message.
@@ -64,6 +64,11 @@ struct start_verdict {
 
   /// The first sentence of `refused`. The advice after it is for a process that ends.
   [[nodiscard]] std::string cause() const { return refused->substr(0, refused->find(". ")); }
+  /// Likewise, with the remedy for a promotion.
+  [[nodiscard]] std::string cause_for_promotion(bool is_forced) const {
+    const bool is_only_ahead = !is_forced && conflicting_replica->role == role::slave;
+    return cause() + (is_only_ahead ? "; promote that replica, or give its changes up with --force" : "");
+  }
 };
 
 /// Decides whether `self` may start as master. `others` are the replicas that answered, without `self`. The start is

@@ -31,7 +31,7 @@ bool homecoming::is_call_of_former_grid(const describe& received) const {
 bool homecoming::is_idle() const {
   const auto& shared = own_.shared;
   if (own_.copier || shared.current_step_owner != step_owner::none || shared.phase == phase::storing_role) return false;
-  if (shared.options.role == role::slave) return own_.follower && !own_.follower->is_writing();
+  if (shared.role() == role::slave) return own_.follower && !own_.follower->is_writing();
   return shared.phase == phase::serving && own_.leader->unanswered_count() == 0;
 }
 
@@ -58,7 +58,7 @@ void homecoming::begin_copy(const discovery::answer& source, instant now) {
     own_.follower->stop();
     own_.shipper.close_all(refusal::not_ready, text);
   }
-  former_role_ = std::exchange(shared.options.role, role::slave);
+  former_role_ = own_.starter.suspend();
   source_ = source.replica.name;
   own_.copier.emplace(shared, source.replica.name).copy_from_caller(source, now);
   left_ = shared.history().database;
@@ -68,8 +68,9 @@ void homecoming::finish(instant now) {
   const auto outcome = *own_.copier->copy_outcome();
   auto& shared = own_.shared;
   const auto source = *std::exchange(source_, std::nullopt);
+  auto next_role = role::slave;
   if (outcome && left_.is_none()) {
-    shared.options.role = shared.journal.meta().last_role.value_or(role::slave);
+    next_role = shared.journal.meta().last_role.value_or(role::slave);
   } else if (outcome) {
     given_up_ = left_;
     const auto& known = shared.journal.meta().known_replicas;
@@ -82,13 +83,13 @@ void homecoming::finish(instant now) {
                               "database and runs as a slave",
                               shared.options.name, source));
   } else {
-    shared.options.role = former_role_;
+    next_role = former_role_;
     shared.report(
         event_kind::apply_failed, source,
         fmt::format("'{}' keeps its empty database for now: {}", shared.options.name, outcome.error().message));
   }
   own_.copier.reset();
-  own_.starter.start(now);
+  own_.starter.start_as(next_role, now);
 }
 
 }  // namespace muster::replication

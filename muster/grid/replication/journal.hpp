@@ -7,10 +7,10 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/change_log.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/options.hpp"
-#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::replication {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/replication/history_checks.hpp"
 
 namespace muster::replication {
@@ -180,7 +181,14 @@ void leader::answer_callers(instant now) {
 void leader::observe(const self_description& other, instant now) {
   if (!shared_.is_master_now() && shared_.phase != phase::stepped_down) return;
   const self_description self = shared_.describe_self();
-  if (auto reason = reason_to_step_down(self, other); reason && shared_.phase == phase::serving) {
+  const auto reason = reason_to_step_down(self, other);
+  // The operator may have chosen another master meanwhile, and then the former advice is wrong.
+  const bool has_successor =
+      is_serving_master(other) && compare(self.history, other.history).relation == relation::successor;
+  if (reason && has_successor && shared_.phase == phase::stepped_down && !shared_.options.has_arbiter) {
+    shared_.trouble = *reason + shared_.location_suffix(other);
+  }
+  if (reason && shared_.phase == phase::serving) {
     if (shared_.options.has_arbiter) {
       return give_way(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()), now);
     }
@@ -211,6 +219,8 @@ void leader::report_other_master(const std::string& name, std::string text) {
 
 void leader::step_down(const self_description& other, const std::string& reason, instant now) {
   shared_.trouble = reason;
+  // Otherwise the next start may find no other replica, and resume the role.
+  if (other.name != shared_.options.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   shared_.report(event_kind::stepped_down, other.name, reason);
   stop(phase::stepped_down, refusal::stepped_down, {errc::not_master, reason}, now);
 }

@@ -76,6 +76,22 @@ TEST(leader, that_was_paused_answers_nothing_before_it_has_looked_for_a_successo
   EXPECT_EQ(grid.at("M").replica->history().last, serial{1});
 }
 
+TEST(leader, that_has_stepped_down_for_an_unknown_replica_remembers_it_for_its_next_start) {
+  running_cluster grid{{"A"}};
+  grid.cut("M", "A");
+  grid.start(cluster::defaults("A", role::master));
+  ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::serving); }, seconds{10}));
+  grid.pause("M");
+  grid.start(cluster::defaults("B", role::slave));
+  ASSERT_TRUE(grid.run_until([&] { return grid.is("B", phase::active); }, seconds{10}));
+  grid.run(seconds{5});
+  grid.resume("M");
+  ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::stepped_down); }, seconds{30}));
+  grid.run(seconds{1});
+  const auto known = decode_meta(grid.at("M").disk.live_copy.meta.value()).value().known_replicas;
+  EXPECT_EQ(std::ranges::count(known, "B", &replica_info::name), 1);
+}
+
 TEST(leader, that_was_paused_twice_looks_for_a_successor_twice) {
   running_cluster grid{{"A", "B"}};
   grid.pause("M");

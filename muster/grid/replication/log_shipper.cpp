@@ -25,7 +25,7 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
     // After a handover, this `closed` could overtake the one that appoints the successor.
-    if (shared_.options.role == role::master) close_unknown_session(from, received.session);
+    if (shared_.role() == role::master) close_unknown_session(from, received.session);
     return;
   }
   if (slave->stage == session_stage::copying ||

@@ -10,7 +10,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/strong.hpp"
 #include "muster/base/uuid.hpp"
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/shared_bytes.hpp"
 #include "muster/grid/replication/store.hpp"
 

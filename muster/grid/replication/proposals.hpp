@@ -7,8 +7,8 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/options.hpp"
-#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/ready.hpp"
 #include "muster/grid/replication/roll_call.hpp"
 #include "muster/grid/replication/shared_state.hpp"

@@ -13,8 +13,8 @@
 #include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/strong.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/messages.hpp"
-#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::replication {

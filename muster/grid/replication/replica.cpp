@@ -57,7 +57,7 @@ class replica::state {
       copier_.emplace(shared_, *shared_.options.initdb_from_replica);
       copier_->start(now);
     } else {
-      starter_.start(now);
+      starter_.start_as(shared_.role(), now);
     }
     proceed(now);
   }
@@ -183,6 +183,7 @@ class replica::state {
   void tick(instant now) {
     if (is_halted()) return;
     detect_pause(now);
+    if (now >= shared_.storage_trouble_end()) shared_.storage_trouble.clear();
     starter_.handle_tick(now);
     if (copier_) copier_->handle_tick(now);
     if (follower_) follower_->handle_tick(now);
@@ -211,7 +212,8 @@ class replica::state {
 
   [[nodiscard]] instant next_deadline() const {
     if (is_halted()) return instant_never;
-    instant out = std::min({starter_.next_deadline(), shipper_.next_deadline(), succession_.next_deadline()});
+    instant out = std::min({starter_.next_deadline(), shipper_.next_deadline(), succession_.next_deadline(),
+                            shared_.storage_trouble_end()});
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
@@ -247,7 +249,7 @@ class replica::state {
 
   [[nodiscard]] replication::status status() const {
     replication::status out;
-    out.role = shared_.options.role;
+    out.role = shared_.role();
     out.phase = shared_.phase;
     out.history = shared_.history();
     out.log_first = shared_.journal.log().first();
@@ -261,6 +263,7 @@ class replica::state {
       out.master_name = shared_.options.name;
     }
     out.trouble = trouble();
+    out.unasked = shared_.unasked;
     if (arbitration_ && !arbitration_->is_arbiter_away()) out.record = arbitration_->record();
     if (out.record) out.in_sync = out.record->names();
     std::erase_if(out.in_sync, [&](const std::string& name) {
@@ -310,7 +313,7 @@ class replica::state {
     }
     if (shared_.is_master_now()) return succession_.reason_to_refuse_changes();
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
-    if (shared_.options.role == role::slave) {
+    if (shared_.role() == role::slave) {
       // The error begins with the same words as in IceGrid's own registry, because users search for those words.
       const auto master = current_master();
       const std::string last_master = follower_ ? follower_->last_master() : std::string{};
@@ -412,13 +415,13 @@ class replica::state {
         starter_.refuse(outcome.error().message);
         return;
       }
-      starter_.start(now);
+      starter_.start_as(shared_.role(), now);
     }
     if (leader_) advance_leader(now);
     succession_.proceed(now);
     starter_.begin_steps();
     if (starter_.take_done()) {
-      if (shared_.options.role == role::master) {
+      if (shared_.role() == role::master) {
         leader_.emplace(shared_, shipper_);
         leader_->start(now);
       } else {
@@ -539,7 +542,7 @@ ready replica::poll_ready(instant now) {
 }
 
 instant replica::next_deadline() const { return state_->next_deadline(); }
-role replica::own_role() const noexcept { return state_->shared().options.role; }
+role replica::own_role() const noexcept { return state_->shared().role(); }
 phase replica::current_phase() const noexcept { return state_->shared().phase; }
 const history& replica::history() const noexcept { return state_->shared().history(); }
 bool replica::has_database() const noexcept { return history().has_database(); }

@@ -34,8 +34,8 @@ struct shared_state {
         machine{replicated_machine},
         random{entropy},
         incarnation{uuid::random(entropy)},
-        journal{std::move(meta), std::move(log), options} {
-    options.role = role_at_start(options, journal.meta());
+        journal{std::move(meta), std::move(log), options},
+        role_{role_at_start(options, journal.meta())} {
     if (options.has_arbiter) {
       disk = journal.meta().disk.is_none() || options.initdb_from_replica ? uuid::random(random) : journal.meta().disk;
     }
@@ -43,8 +43,7 @@ struct shared_state {
   shared_state(const shared_state&) = delete;
   shared_state& operator=(const shared_state&) = delete;
 
-  replication::options options;  ///< its `role` is the current one
-  const role configured_role{options.keeps_role ? role::slave : options.role};
+  replication::options options;  ///< its `role` is only the configured one
   state_machine& machine;
   prng& random;
   uuid incarnation;  ///< a random id of this process
@@ -58,6 +57,7 @@ struct shared_state {
   std::optional<std::uint64_t> digest;         ///< of the rows at `history().last`; see `store::digest`
   bool has_started_restored{false};            ///< this process has made a restored or copied database a master's
   replication::replica_set replica_set;
+  std::vector<std::string> unasked;  ///< see `status::unasked`
   ready effects;
   step_owner current_step_owner{step_owner::none};
   std::uint64_t last_discovery_round{0};
@@ -70,7 +70,17 @@ struct shared_state {
   std::string doubt;                   ///< set while this master may have been replaced, and refuses changes
   std::string arbiter_trouble;
 
+  [[nodiscard]] replication::role role() const noexcept { return role_; }
+  /// The role at a start for which the database has no `appointment`.
+  [[nodiscard]] replication::role configured_role() const noexcept {
+    return options.keeps_role ? role::slave : options.role;
+  }
   [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }
+  /// Only another change would show that there is room again, and none may come.
+  [[nodiscard]] instant storage_trouble_end() const noexcept {
+    return storage_trouble.empty() ? instant_never : storage_refused_at + std::chrono::minutes{1};
+  }
+
   /// True for a master, even a read-only one, that has finished its start and has not stepped down or failed.
   [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
 
@@ -78,7 +88,7 @@ struct shared_state {
     return {.versions = options.versions,
             .name = options.name,
             .incarnation = incarnation,
-            .role = options.role,
+            .role = role_,
             .phase = phase,
             .history = history(),
             .endpoints = options.endpoints,
@@ -89,8 +99,8 @@ struct shared_state {
   }
 
   /// What the database must hold so that the next start is in this role.
-  [[nodiscard]] std::optional<appointment> appointment_as(role wanted) const {
-    const bool is_needed = options.keeps_role || wanted != configured_role;
+  [[nodiscard]] std::optional<appointment> appointment_as(replication::role wanted) const {
+    const bool is_needed = options.keeps_role || wanted != configured_role();
     return is_needed ? std::optional{appointment{options.name, wanted}} : std::nullopt;
   }
 
@@ -131,6 +141,10 @@ struct shared_state {
     const auto span = static_cast<std::uint64_t>(mean.count());
     return duration{static_cast<duration::rep>(span / 2 + random.below(span + 1))};
   }
+
+ private:
+  friend class starter;
+  replication::role role_;
 };
 
 }  // namespace muster::replication

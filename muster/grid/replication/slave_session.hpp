@@ -8,9 +8,9 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/uuid.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/replication/options.hpp"
-#include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/snapshot_sender.hpp"
 
 namespace muster::replication {

@@ -8,24 +8,29 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "muster/grid/lineage/comparison.hpp"
+
 namespace muster::replication {
 
-void starter::start(instant now) {
-  if (shared_.options.role == role::slave) return start_as_slave();
+void starter::start_as(role wanted, instant now) {
+  shared_.role_ = wanted;
+  if (wanted == role::slave) return start_as_slave();
   shared_.phase = phase::asking;
   stage_ = stage::asking;
   discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
 }
 
+role starter::suspend() noexcept { return std::exchange(shared_.role_, role::slave); }
+
 void starter::promote(bool asks_others, instant now) {
   is_promotion_ = true;
-  shared_.options.role = role::master;
-  asks_others ? start(now) : decide_start_as_master(/*others=*/{});
+  shared_.role_ = role::master;
+  asks_others ? start_as(role::master, now) : decide_start_as_master(/*others=*/{});
 }
 
 void starter::take_over(const claim& won) {
   is_promotion_ = true;
-  shared_.options.role = role::master;
+  shared_.role_ = role::master;
   new_meta_ = shared_.journal.meta();
   history& own = new_meta_.history;
   own.database = won.record.database;
@@ -46,16 +51,16 @@ bool starter::take_done() noexcept {
 bool starter::may_yield_to(const self_description& other) const {
   const auto& options = shared_.options;
   // An appointed master has no configuration to correct, so a refusal would keep it down for good.
-  if (is_promotion_ || shared_.configured_role == role::slave) return true;
-  const auto& own = shared_.history();
+  if (is_promotion_ || shared_.configured_role() == role::slave) return true;
+  const auto found = compare(shared_.history(), other.history);
   return options.name == options.master_name && !options.read_only && other.name != options.name &&
-         is_serving_master(other) && other.history.database == own.database &&
-         (options.initdb_from_replica || other.history.terms.current().number > own.terms.current().number);
+         is_serving_master(other) && found.has_same_database() &&
+         (options.initdb_from_replica || found.relation == relation::successor);
 }
 
 void starter::yield(std::string objection) {
   objection_ = std::move(objection);
-  shared_.options.role = role::slave;
+  shared_.role_ = role::slave;
   shared_.report(
       event_kind::became_slave, shared_.options.name,
       fmt::format("'{}' runs as a slave, because it may not be master: {}", shared_.options.name, objection_));
@@ -103,20 +108,21 @@ instant starter::next_deadline() const noexcept {
 }
 
 void starter::report_silent_replicas(const std::vector<self_description>& others) {
-  std::vector<std::string> silent_names;
+  auto& silent_names = shared_.unasked;
+  silent_names.clear();
   // Report the known replicas that have not answered. A restarting master skips the entry with its own name. A newly
   // promoted slave does not: it may have taken the old master's name, and then the entry stands for the old master.
   const bool was_master = shared_.journal.meta().last_role == role::master;
   for (const auto& replica : shared_.journal.meta().known_replicas) {
     if ((replica.name != shared_.options.name || !was_master) &&
         std::ranges::find(others, replica.name, &self_description::name) == others.end()) {
-      silent_names.push_back(fmt::format("'{}'", replica.name));
+      silent_names.push_back(replica.name);
     }
   }
   if (!silent_names.empty()) {
     shared_.report(event_kind::startup_unanswered, shared_.options.name,
-                   fmt::format("these known replicas do not answer, and one of them may have newer data: {}",
-                               fmt::join(silent_names, ", ")));
+                   fmt::format("these known replicas do not answer, and one of them may have newer data: '{}'",
+                               fmt::join(silent_names, "', '")));
   }
 }
 
@@ -125,7 +131,9 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
   const self_description self = shared_.describe_self();
   const start_verdict verdict = check_start(self, shared_.journal.meta(), others, shared_.options);
   if (verdict.refused) {
-    if (may_yield_to(*verdict.conflicting_replica)) return yield(verdict.cause());
+    if (may_yield_to(*verdict.conflicting_replica)) {
+      return yield(is_promotion_ ? verdict.cause_for_promotion(shared_.options.force) : verdict.cause());
+    }
     refuse(
         *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica) +
         (shared_.options.read_only
@@ -156,9 +164,9 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
     const bool is_takeover = is_promotion_ && shared_.options.has_arbiter;
     const bool is_copy = verdict.kind == start_kind::promotion && !new_meta_.last_role && !is_takeover;
     shared_.has_started_restored = is_copy;
-    const term new_term = is_copy && !shared_.options.force
-                              ? term::for_copy(*verdict.new_term_number, shared_.random)
-                              : term{*verdict.new_term_number, uuid::random(shared_.random)};
+    auto origin = is_copy ? term_origin::copy : term_origin::promotion;
+    if (shared_.options.force || verdict.kind == start_kind::fresh) origin = term_origin::decision;
+    const term new_term = term::begun_by(origin, *verdict.new_term_number, shared_.random);
     new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
     new_meta_.abandoned = verdict.abandoned;
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
@@ -187,7 +195,7 @@ void starter::begin_steps() {
 }
 
 void starter::handle_committed(const result<void>& outcome) {
-  if (!outcome && shared_.options.role == role::slave && outcome.error().code != errc::io_error) {
+  if (!outcome && shared_.role() == role::slave && outcome.error().code != errc::io_error) {
     // The slave can still serve its data. The role is stored later: `follower` writes it, together with the master's
     // term, before it follows a master.
     shared_.report(

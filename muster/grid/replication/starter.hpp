@@ -10,12 +10,14 @@
 namespace muster::replication {
 
 /// Starts a replica in a role, and again whenever that changes. A master first asks the known replicas whether it may
-/// serve. Both master and slave then persist their role before they do anything else.
+/// serve. Both master and slave then persist their role before they do anything else. Only this class sets the role.
 class starter {
  public:
   explicit starter(shared_state& shared) noexcept : shared_{shared} {}
 
-  void start(instant now);
+  void start_as(role wanted, instant now);
+  /// Makes the replica a slave while it copies a database, until the next start. Returns its former role.
+  [[nodiscard]] role suspend() noexcept;
   /// Makes a running slave the master. If it is refused, it starts as a slave again. The store must be idle.
   void promote(bool asks_others, instant now);
   /// Likewise, in the term that the arbiter has granted.

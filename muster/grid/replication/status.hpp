@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/grid_record.hpp"
 #include "muster/grid/replication/messages.hpp"
-#include "muster/grid/replication/position.hpp"
 
 namespace muster::replication {
 
@@ -34,6 +34,8 @@ struct status {
   /// Why the replica is in the phase `refused`, `stepped_down`, `start_refused` or `failed`, or why the store refuses
   /// changes. Empty while all is well.
   std::string trouble;
+  std::vector<std::string>
+      unasked{};  ///< the known replicas that have not answered at this one's last promotion or start
   std::optional<grid_record> record{};  ///< what the arbiter has last said, unless it is away
   std::vector<std::string>
       in_sync{};  ///< the replicas that `record` lists, unless they are known to be refused or behind

@@ -6,7 +6,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/shared_bytes.hpp"
 
 namespace muster::replication {

@@ -23,7 +23,7 @@ result<void> succession::check_request(const std::string& successor) const {
     if (successor == name || own_.shipper.peer_of(successor)) return {};
     return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
   }
-  if (shared_.options.role == role::master || !own_.follower || shared_.phase == phase::storing_role ||
+  if (shared_.role() == role::master || !own_.follower || shared_.phase == phase::storing_role ||
       shared_.phase == phase::copying || !shared_.history().has_database()) {
     return fail(errc::unavailable, "replica '{}' is starting, is read-only or has stepped down", name);
   }
@@ -38,7 +38,13 @@ void succession::handle_request(ticket id, const std::string& successor, bool fo
   if (const auto allowed = check_request(successor); !allowed) return shared_.complete(id, fail(allowed.error()));
   caller_ = id;
   successor_ = successor;
-  if (shared_.options.role == role::slave) return begin_promotion(force ? mandate::forced : mandate::promotion, now);
+  shared_.unasked.clear();
+  for (const auto& known : shared_.journal.meta().known_replicas) {
+    if (std::ranges::count(shared_.replica_set.replicas, known.name, &replica_info::name) == 0) {
+      shared_.unasked.push_back(known.name);
+    }
+  }
+  if (shared_.role() == role::slave) return begin_promotion(force ? mandate::forced : mandate::promotion, now);
   const bool is_self = successor == shared_.options.name;
   // The successor will need the arbiter, so the master does not resign while that is away.
   if (own_.arbitration) return ask_arbiter({is_self ? mandate::promotion : mandate::none}, now);
@@ -164,7 +170,7 @@ void succession::proceed(instant now) {
       return own_.starter.promote(/*asks_others=*/caller_.has_value(), now);
     case stage::starting:
       if (own_.leader) return finish({});
-      if (shared_.options.role == role::master) return;
+      if (shared_.role() == role::master) return;
       // Its disk may be full. Further claims would keep the record from expiring for the others.
       if (own_.arbitration) own_.arbitration->stand_by(now, 2 * shared_.options.takeover_timeout);
       return finish(fail(errc::conflict, "'{}' stays a slave: {}", successor_, own_.starter.objection()));
@@ -206,9 +212,8 @@ void succession::handle_committed(const result<void>& outcome, instant now) {
 
 void succession::become_slave(duration restraint, instant now) {
   own_.leader.reset();
-  shared_.options.role = role::slave;
   if (own_.arbitration) own_.arbitration->stand_by(now, restraint);
-  own_.starter.start(now);
+  own_.starter.start_as(role::slave, now);
 }
 
 void succession::interrupt() {

@@ -14,7 +14,7 @@ listed_replica listing_of(const self_description& replica) { return {replica.nam
 /// The old holder stays listed until the new one serves, in case the new one fails before that.
 claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   grid_record next = *slave.record;
-  next.term = {next.term.number + 1, uuid::random(random)};
+  next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
   next.slaves.push_back(std::exchange(next.holder, listing_of(slave.self)));
   std::erase_if(next.slaves, [&](const listed_replica& other) { return other == next.holder || next.is_founding; });
   return {std::move(next), std::move(reason)};
@@ -56,13 +56,14 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   options start;
   start.force = slave.mandate == mandate::forced;
   const auto verdict = check_start(slave.self, slave.meta, *slave.others, start);
-  if (verdict.refused) return fail(error{errc::conflict, verdict.cause()});
+  if (verdict.refused) return fail(error{errc::conflict, verdict.cause_for_promotion(start.force)});
   grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
   // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
   if (slave.mandate == mandate::none) return claim{next, "the master adopts the arbiter"};
   const auto highest =
       std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
-  next.term = {std::max(highest + 1, verdict.new_term_number.value_or(0)), uuid::random(random)};
+  next.term = term::begun_by(start.force ? term_origin::decision : term_origin::promotion,
+                             std::max(highest + 1, verdict.new_term_number.value_or(0)), random);
   return claim{next, "an operator has promoted it, although the arbiter does not list it"};
 }
 

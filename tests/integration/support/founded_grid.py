@@ -7,7 +7,7 @@ from pathlib import Path
 from support.agents import AgentGrid, AgentProcess
 from support.services import wait_equal
 
-APPLICATION = """<icegrid><application name="{name}"><node name="n">
+APPLICATION = """<icegrid><application name="{name}"><node name="{node}">
   <server id="{name}-1" exe="/usr/bin/tail" activation="always">
     <option>-f</option><option>--pid={pid}</option><option>/dev/null</option>
     <property name="Muster.Ice" value="0"/>
@@ -35,11 +35,12 @@ class FoundedGridTest(unittest.TestCase):
         agent: AgentProcess = self.grid.add_agent(name, *words, "--tls", folder)
         return agent
 
-    def deploy(self, name: str) -> int:
+    def deploy(self, name: str, machine: AgentProcess | None = None) -> int:
         """Returns the id of the program's process."""
-        (self.folder / "app.xml").write_text(APPLICATION.format(name=name, pid=os.getpid()))
+        machine = machine or self.agent
+        (self.folder / "app.xml").write_text(APPLICATION.format(name=name, node=machine.name, pid=os.getpid()))
         self.founder.muster("app", "add", self.folder / "app.xml", "--wait")
-        self.agent.wait_health({f"n/{name}-1": "passing"}, name)
+        machine.wait_health({f"{machine.name}/{name}-1": "passing"}, name)
         return int(self.founder.api().get(f"/servers/{name}-1")["pid"])
 
     def wait_roles(self, machine: AgentProcess, **expected: str) -> None:

@@ -42,7 +42,8 @@ result<void> check_arbiter(const registry_settings& settings) {
   if (settings.start.force) {
     return fail(
         errc::invalid_argument,
-        "--force: the arbiter decides who is master; start without it, and use `muster replicas promote --force {}`",
+        "--force: the arbiter decides who is master; to go on with this replica's data, first use `muster replicas "
+        "pause` and stop the master, then start without it, and use `muster replicas promote --force {}`",
         settings.replica_name);
   }
   if (settings.locator.default_locator.empty() && !settings.locator.uses_discovery_plugin) {

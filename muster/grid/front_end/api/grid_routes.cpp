@@ -33,6 +33,9 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
       {"version", text_or_null(view.condition.version)},
       {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
       {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
+  if (std::ranges::count(status.unasked, view.name) != 0 && view.presence == problems::replica_presence::missing) {
+    out["unasked"] = true;
+  }
   if (shares_term) out["term"] = status.history.terms.current().number;
   if (is_master) out["lag"] = 0;
   if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/ice/replicas/replica_transport.hpp"
-#include "muster/grid/replication/homecoming.hpp"
+#include "muster/grid/replication/strangers.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
@@ -47,11 +47,7 @@ class replica_transport::discovery_round {
     reported,    ///< another locator named it
   };
 
-  /// How the search has come to an address.
-  struct trail {
-    bool is_configured{false};                          ///< it began at a configured locator
-    std::vector<replication::replica_info> recorded{};  ///< the known replicas that had this very address
-  };
+  using trail = replication::trail;
 
   /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
   /// itself. Unless `origin` is `reported`, also gets the other locators that `locator` knows, and asks them in the
@@ -133,17 +129,9 @@ class replica_transport::discovery_round {
   bool dismiss_if_stranger(const std::string& key, const replication::self_description& sender) {
     const std::lock_guard lock{mutex_};
     answered_.insert(key);
-    const auto& own_history = question_.from.history;
-    const bool is_other_grid = sender.history.has_database() ? sender.history.database != own_history.database
-                                                             : sender.role == replication::role::master;
-    if (!own_history.has_database() || !is_other_grid) return false;
-    const trail& way = trails_[key];
-    if (way.is_configured && way.recorded.empty()) return false;
-    // A replica without a database has only just started. One that has lost its disk must be called until it is back.
-    const bool may_come_home = transport_->options_.keeps_role && replication::is_newly_founded(sender.history) &&
-                               std::ranges::count(way.recorded, sender.name, &replication::replica_info::name) != 0;
-    if (sender.history.has_database() && !may_come_home) strangers_[key] = sender.history.database;
-    return true;
+    const auto verdict = judge_answer(question_.from, sender, trails_[key], transport_->options_.keeps_role);
+    if (verdict == replication::answer_verdict::stranger) strangers_[key] = sender.history.database;
+    return verdict != replication::answer_verdict::counts;
   }
 
  private:
@@ -231,10 +219,9 @@ class replica_transport::discovery_round {
   static void send_question(pending_question pending, const std::shared_ptr<replica_link>& link) {
     const auto self = pending.round;
     {
-      // The swap may leave the last reference to the previous round in `pending`. The destructor of that round takes
-      // the same lock, so `pending` must be destroyed after the lock is released.
       const std::lock_guard lock{self->transport_->mutex_};
-      std::swap(self->transport_->pending_questions_[link->id().value()], pending);
+      if (self->question_.round != self->transport_->current_round_) return;
+      self->transport_->pending_questions_[link->id().value()] = std::move(pending);
     }
     link->send(self->question_, replication::handshake_version);
   }
@@ -310,16 +297,17 @@ class replica_transport::discovery_round {
     configured_[locator->toString()] = std::move(replica);
   }
 
-  /// False for this replica itself, and for one that this round has already asked.
+  /// False for this replica itself, and for one that this round has already asked, unless that was dismissed before the
+  /// configured locator has named it.
   bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal, const trail& way) {
     if (internal->ice_getEndpoints().empty() || is_this_replica(*internal)) return false;
     const auto key = key_of(*internal);
     const std::lock_guard lock{mutex_};
     if (trails_.size() >= asked_max) return false;
     const auto [known, is_new] = trails_.try_emplace(key);
-    known->second.is_configured |= way.is_configured;
+    const bool is_newly_configured = way.is_configured && !std::exchange(known->second.is_configured, true);
     known->second.recorded.insert(known->second.recorded.end(), way.recorded.begin(), way.recorded.end());
-    return is_new;
+    return is_new || (is_newly_configured && strangers_.erase(key) != 0);
   }
 
   /// Adds `key` to `asked_`. Returns false if it is there already, or if `asked_` is full.
@@ -360,6 +348,7 @@ void replica_transport::discover(replication::discover request) {
   decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
   {
     const std::lock_guard lock{mutex_};
+    current_round_ = request.question.round;
     dropped.swap(pending_questions_);
   }
   for (const auto& replica : request.known_replicas) {

@@ -282,7 +282,10 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
   if (const auto* answer = std::get_if<replication::description>(&**message)) {
     {
       const std::lock_guard lock{mutex_};
-      if (auto pending = pending_questions_.extract(link->id().value())) answered = std::move(pending.mapped());
+      // A late answer to an earlier round must not end the current one, which would take this replica for silent.
+      if (answer->round == current_round_) {
+        if (auto pending = pending_questions_.extract(link->id().value())) answered = std::move(pending.mapped());
+      }
     }
     if (answered.round && dismiss_if_stranger(answered, answer->from)) return;
   }

@@ -133,6 +133,7 @@ class replica_transport final : public registry::transport, public std::enable_s
     std::shared_ptr<Ice::ObjectPrx> retry_target;
     std::string replica;  ///< the key under which the round knows the replica
   };
+  std::uint64_t current_round_{0};  ///< the number of the last discovery round; earlier ones ask no replica any more
   std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
   std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures
   std::string logged_refusal_;  ///< the message of the refusal that was logged last, to avoid repeats

@@ -2,6 +2,9 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
+
+#include "muster/base/instant.hpp"
 
 /// What operators need to know about a node and its servers, beyond their state. The order of the members defines the
 /// wire format. Times are those of the node's wall clock, and only shown to people.
@@ -31,11 +34,18 @@ struct server_condition {
   friend bool operator==(const server_condition&, const server_condition&) = default;
 };
 
+/// A disk counts as hanging when a job has waited for it so long.
+inline constexpr duration disk_patience = std::chrono::seconds{10};
+/// A warning about a disk begins with these words if the disk hangs or refuses writes, and is not just filling.
+inline constexpr std::string_view disk_failure_lead = "a disk fails: ";
+
 /// Describes a node or a replica. A warning is one sentence, or empty.
 struct daemon_condition {
   std::string version{};
   std::string disk_warning{};
   std::string certificate_warning{};
+
+  [[nodiscard]] bool has_failing_disk() const noexcept { return disk_warning.starts_with(disk_failure_lead); }
 
   friend bool operator==(const daemon_condition&, const daemon_condition&) = default;
 };

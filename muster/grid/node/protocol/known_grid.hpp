@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,11 +11,12 @@
 
 namespace muster::node_protocol {
 
-struct known_history {
-  std::vector<term_start> terms{};
-  std::uint64_t serial{0};
+/// When the node's servers have last changed.
+struct server_history {
+  std::map<std::string, std::uint64_t> changed_at{};  ///< for each server, the serial of the assignment with its plan
+  std::map<std::string, std::string> kept{};          ///< see `missing_changes::kept_servers`
 
-  friend bool operator==(const known_history&, const known_history&) = default;
+  friend bool operator==(const server_history&, const server_history&) = default;
 };
 
 /// The grid to which a node belongs, as the node stores it. The order of the members is the stored format.
@@ -22,7 +25,8 @@ struct known_grid {
   uuid database{};
   std::vector<std::string> configured{};  ///< "HOST:PORT" for each endpoint of the node's `Ice.Default.Locator`
   std::vector<member> replicas{};
-  known_history history{};  ///< the furthest that the node's sources have shown
+  known_history history{};                  ///< the furthest that the node's sources have shown
+  std::optional<server_history> servers{};  ///< nothing until the first assignment; release 0.4.0 stores none
 
   friend bool operator==(const known_grid&, const known_grid&) = default;
 };

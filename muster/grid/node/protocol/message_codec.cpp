@@ -34,6 +34,9 @@ class message_writer : public record_writer<message_writer> {
     put(status.replicas);
     if (!status.terms.empty()) put(status.terms);
   }
+  void put(const std::optional<server_history>& servers) {
+    if (servers) put<server_history>(*servers);
+  }
   void put(const report& message) {
     put(message.servers);
     if (!message.node) return;
@@ -93,6 +96,9 @@ class message_reader : public record_reader<message_reader> {
     get(status.log_position);
     get(status.replicas);
     if (!in_.at_end()) get(status.terms);
+  }
+  void get(std::optional<server_history>& servers) {
+    if (!in_.at_end()) get<server_history>(servers.emplace());
   }
   void get(report& message) {
     get(message.servers);

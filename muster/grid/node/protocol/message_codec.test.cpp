@@ -143,6 +143,17 @@ TEST(wire, version_6_appends_warnings_to_a_report) {
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
 }
 
+TEST(wire, version_7_adds_the_missing_changes) {
+  const missing_changes sent{{{{1, id, 2}}, /*serial=*/3}, {"s"}, {{"t", "a"}}};
+  expect_golden_bytes<to_replica>("nodes-7", {{"missing_changes", sent}}, decode_to_replica);
+}
+
+TEST(a_known_grid, may_end_with_the_history_of_its_servers) {
+  const known_grid stored{.database = id, .servers = server_history{{{"s", 3}}, {{"t", "a"}}}};
+  EXPECT_EQ(envelope::open(encode_known_grid(stored))->content, tests::golden("nodes-7")["known_grid"]);
+  EXPECT_EQ(decode_known_grid(encode_known_grid(stored)), stored);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},

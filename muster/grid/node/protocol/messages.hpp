@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,7 +24,7 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 6;
+inline constexpr std::uint32_t version_newest = 7;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
 /// answers assignments in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
@@ -37,6 +38,8 @@ inline constexpr std::uint32_t version_with_members = 6;
 inline constexpr std::uint32_t version_with_witnesses = 6;
 /// From this version on, reports carry warnings about checks.
 inline constexpr std::uint32_t version_with_warnings = 6;
+/// From this version on, a node tells each replica of its `missing_changes`.
+inline constexpr std::uint32_t version_with_missing_changes = 7;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -61,6 +64,14 @@ struct term_start {
   bool is_replicated{false};     ///< two replicas hold one of its changes
 
   friend bool operator==(const term_start&, const term_start&) = default;
+};
+
+/// What a node has seen of its grid's history.
+struct known_history {
+  std::vector<term_start> terms{};
+  std::uint64_t serial{0};
+
+  friend bool operator==(const known_history&, const known_history&) = default;
 };
 
 struct replica_address {
@@ -189,8 +200,23 @@ struct complaint {
   std::string text{};  ///< for the operator, with the remedy; empty if the cause has gone
 };
 
-using to_replica =
-    std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint>;
+/// What the node knows, and the replica lacks. Each replaces the last one of the session. Needs
+/// `version_with_missing_changes`.
+struct missing_changes {
+  static constexpr std::size_t names_max = 20;
+
+  known_history history{};  ///< empty if the replica lacks nothing of it
+  /// The node's servers that the missing part of `history` has changed; at most `names_max`.
+  std::vector<std::string> changed_servers{};
+  /// The servers that the node keeps as a former master has deployed them, although the grid has gone on without that.
+  /// Each has the name of its application.
+  std::map<std::string, std::string> kept_servers{};
+
+  friend bool operator==(const missing_changes&, const missing_changes&) = default;
+};
+
+using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint,
+                                missing_changes>;
 
 // --- From a replica to a node ---
 

@@ -1,40 +1,72 @@
 #include "muster/grid/registry/probes/condition_watch.hpp"
 
+#include <thread>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "muster/grid/registry/probes/disk_probe.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::probes {
 namespace {
 
-constexpr std::chrono::seconds look_interval{5};
+constexpr std::chrono::seconds probe_interval{5};
+constexpr std::chrono::milliseconds probe_poll_interval{200};
 
-std::string disk_warning_for(const std::filesystem::path& directory) {
-  constexpr std::uintmax_t ample_bytes = std::uintmax_t{10} << 30U;
-  std::error_code failure;
-  const auto space = std::filesystem::space(directory, failure);
-  if (failure || space.available >= ample_bytes || space.available >= space.capacity / 10) return {};
-  return fmt::format("the disk of '{}' is {}% full", directory.string(), 100 - space.available * 100 / space.capacity);
+std::string check_all_space(const std::vector<std::filesystem::path>& directories) {
+  for (const auto& directory : directories) {
+    if (auto warning = check_space(directory); !warning.empty()) return warning;
+  }
+  return {};
 }
 
 }  // namespace
 
 condition_watch::condition_watch(subjects watched, std::function<void(node_protocol::daemon_condition)> on_change)
     : watched_{std::move(watched)}, on_change_{std::move(on_change)} {
-  look();
+  report(check_all_space(watched_.directories));
+  strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });
 }
 
-void condition_watch::look() {
-  node_protocol::daemon_condition current{MUSTER_VERSION,
-                                          watched_.other_disk_warning ? watched_.other_disk_warning() : "",
+void condition_watch::begin_probe() {
+  std::packaged_task<std::string()> probe{[directories = watched_.directories] {
+    const auto warning = check_writing(directories.front());
+    const auto lack_of_space =
+        warning.starts_with(node_protocol::disk_failure_lead) ? "" : check_all_space(directories);
+    return lack_of_space.empty() ? warning : lack_of_space;
+  }};
+  probe_ = probe.get_future();
+  try {
+    // The thread is not joined, because it may hang for good.
+    std::thread{std::move(probe)}.detach();
+  } catch (const std::system_error&) {
+    strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });
+    return;
+  }
+  await_probe(strand_.now() + node_protocol::disk_patience);
+}
+
+void condition_watch::await_probe(instant deadline) {
+  if (probe_.wait_for(std::chrono::seconds{0}) == std::future_status::ready) {
+    report(probe_.get());
+    strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });
+    return;
+  }
+  if (strand_.now() >= deadline) {
+    report(fmt::format("{}'{}' hangs in a write", node_protocol::disk_failure_lead,
+                       watched_.directories.front().string()));
+  }
+  strand_.at(strand_.now() + probe_poll_interval, [this, deadline] { await_probe(deadline); });
+}
+
+void condition_watch::report(std::string disk_warning) {
+  node_protocol::daemon_condition current{MUSTER_VERSION, std::move(disk_warning),
                                           watched_.certificate.early_warning(os::wall_clock_ms())};
-  for (const auto& directory : watched_.directories) {
-    if (current.disk_warning.empty()) current.disk_warning = disk_warning_for(directory);
+  if (watched_.other_disk_warning && !current.has_failing_disk()) {
+    if (auto other = watched_.other_disk_warning(); !other.empty()) current.disk_warning = std::move(other);
   }
   if (std::exchange(last_, current) != current) on_change_(current);
-  strand_.at(strand_.now() + look_interval, [this] { look(); });
 }
 
 }  // namespace muster::probes

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -11,11 +12,12 @@
 
 namespace muster::probes {
 
-/// Looks at a daemon's disks and certificate every few seconds. It has its own thread, because a disk may hang.
+/// Looks at a daemon's disks and certificate every few seconds. A disk may hang, so the watch judges it from
+/// outside, by the age of a write that another thread makes.
 class condition_watch {
  public:
   struct subjects {
-    std::vector<std::filesystem::path> directories;
+    std::vector<std::filesystem::path> directories;  ///< it writes only to the first
     ice::own_certificate certificate;
     std::function<std::string()> other_disk_warning{};  ///< optional
   };
@@ -24,11 +26,14 @@ class condition_watch {
   condition_watch(subjects watched, std::function<void(node_protocol::daemon_condition)> on_change);
 
  private:
-  void look();
+  void begin_probe();
+  void await_probe(instant deadline);
+  void report(std::string disk_warning);
 
   const subjects watched_;
   const std::function<void(node_protocol::daemon_condition)> on_change_;
   node_protocol::daemon_condition last_;
+  std::future<std::string> probe_;
   os::strand strand_{{.name = "condition"}};
 };
 

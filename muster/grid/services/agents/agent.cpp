@@ -87,8 +87,10 @@ void agent::handle_session(const session_event& happened, instant now) {
   if (happened.what == closed) std::erase_if(closes_at_, [link](const auto& entry) { return entry.second == link; });
   if (!replicas_.has(link)) return;
   if (happened.what == closed) return replicas_.handle_closed(link, now);
-  replicas_.handle_traffic(link, now);
-  if (happened.what != data || !replicas_.is_heard(link, now)) return;
+  if (happened.what == silent) return replicas_.handle_silent(link, now);
+  if (happened.what == responsive) return replicas_.handle_responsive(link, now);
+  if (happened.what != data) return replicas_.handle_outdated(link, happened.what == outdated);
+  if (!replicas_.is_heard(link)) return;
   auto message = decode_to_agent(happened.content);
   if (message) return receive(link, *std::move(message), now);
   // The reports must go on. The session lasts, so the replica would show the last one as alive for ever.
@@ -143,15 +145,16 @@ void agent::follow_source(instant now) {
 
 void agent::note_contact(instant now) {
   if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
-  const bool has_source = replicas_.is_source_heard() && !is_cut_off_;
+  const bool has_source = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {
+    std::string_view cause =
+        is_cut_off_ ? "is cut off from all other machines" : "reaches no replica that is up to date";
+    if (!replicas_.is_source_heard()) cause = "reaches no replica";
     ready_.events.push_back(event{severity::warning, "services_stale"}.with(
-        "message", fmt::format("{}, and answers from what it last knew",
-                               replicas_.is_source_heard() ? "the agent is cut off from all other machines"
-                                                           : "the agent reaches no replica")));
+        "message", fmt::format("the agent {}, and answers from what it last knew", cause)));
   }
-  mirror_.own().handle_source(replicas_.is_source_heard());
+  mirror_.own().handle_source(replicas_.is_source_heard(), replicas_.is_source_outdated());
   if (has_source || now >= start_ends_at_) start_ends_at_ = instant_never;
   if (now >= withheld_until_) withheld_until_ = instant_never;
 }

@@ -29,7 +29,7 @@ catalog::register_instance with_ttl(const std::string& id, std::uint16_t port = 
   return {std::move(record)};
 }
 
-/// One agent. The test plays its callers, its disk and its replicas.
+/// One agent. The test plays its callers, its disk, its node and its replicas.
 class an_agent : public ::testing::Test {
  public:
   an_agent() { turn(); }
@@ -42,9 +42,17 @@ class an_agent : public ::testing::Test {
   void pass(seconds time, const std::vector<link_id>& pinging) {
     for (; time > seconds{}; --time) {
       now += seconds{1};
-      for (const auto link : pinging) core.handle_session({event_kind::pinged, link}, now);
+      for (const auto link : pinging) hear(link);
+      std::erase_if(heard_at, [&](const auto& entry) {
+        if (now < entry.second + node_protocol::replica_silence_max) return false;
+        core.handle_session({event_kind::silent, entry.first}, now);
+        return true;
+      });
       turn();
     }
+  }
+  void hear(link_id link) {
+    if (heard_at.insert_or_assign(link, now).second) core.handle_session({event_kind::responsive, link}, now);
   }
   std::uint64_t edit(catalog::service_edit wanted) {
     core.handle_edit(ticket{++tickets}, std::move(wanted), /*wall_clock_ms=*/1, now);
@@ -62,10 +70,12 @@ class an_agent : public ::testing::Test {
     return defined;
   }
   void receive(const to_agent& message, link_id link = first_link) {
+    hear(link);
     core.handle_session({event_kind::data, link, "", encode(message)}, now);
     turn();
   }
   void connect(link_id link = first_link, std::uint64_t agents_heard = 1) {
+    heard_at[link] = now;
     core.handle_session({event_kind::opened, link, "replica"}, now);
     receive(census{agents_heard, /*knows_services=*/true}, link);
   }
@@ -93,6 +103,7 @@ class an_agent : public ::testing::Test {
   std::shared_ptr<const knowledge> known;
   std::map<std::uint64_t, result<void>> answers;
   std::uint64_t tickets{0};
+  std::map<link_id, instant> heard_at;  ///< of the replicas that are not silent
 };
 
 // --- The disk ---

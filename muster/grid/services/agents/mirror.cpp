@@ -251,7 +251,7 @@ void mirror::put(const services::place& at, services::instance one) {
 }
 
 void mirror::erase(const services::place& at) {
-  view().find(at)->machine() == own_.name() ? own_.handle_untold(at) : editor_.erase(at);
+  view().find(at)->machine() == own_.name() ? own_.handle_missing(at) : editor_.erase(at);
 }
 
 std::vector<services::place> mirror::places_in(const std::string& topic) const {

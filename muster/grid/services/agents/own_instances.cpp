@@ -43,22 +43,35 @@ void own_instances::show_registered(const catalog::hosted* before) {
 }
 
 void own_instances::handle_told(const services::place& at, services::instance told) {
+  missing_.erase(at);
   if (told.source != services::source::registered) {
     show_told(at, told_.insert_or_assign(at, std::move(told)).first->second);
   }
 }
 
 void own_instances::handle_untold(const services::place& at) {
+  missing_.erase(at);
   const auto entry = told_.extract(at);
   if (!entry) return;
   editor_.erase(at);
   forget_if_gone(entry.mapped().server);
 }
 
+void own_instances::handle_missing(const services::place& at) {
+  const auto told = told_.find(at);
+  const auto server = told != told_.end() ? servers_.find(told->second.server) : servers_.end();
+  const bool is_here = server != servers_.end() && server->second.state != node_protocol::server_state::destroyed;
+  if (!is_source_outdated_ || !is_here) return handle_untold(at);
+  missing_.insert(at);
+}
+
 void own_instances::handle_server(const node_protocol::server_status& status) {
   servers_.insert_or_assign(status.id, status);
   for (const auto& [at, told] : told_) {
     if (told.server == status.id) show_told(at, told);
+  }
+  for (const auto& at : std::set{missing_}) {
+    if (told_.at(at).server == status.id && status.state == node_protocol::server_state::destroyed) handle_untold(at);
   }
   forget_if_gone(status.id);
 }
@@ -71,7 +84,8 @@ void own_instances::forget_if_gone(const std::string& server) {
   }
 }
 
-void own_instances::handle_source(bool has_source) {
+void own_instances::handle_source(bool has_source, bool is_outdated) {
+  is_source_outdated_ = is_outdated;
   if (std::exchange(has_source_, has_source) == has_source) return;
   for (const auto& [at, told] : told_) show_told(at, told);
 }

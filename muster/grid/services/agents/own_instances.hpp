@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include "muster/grid/catalog/service_tables.hpp"
@@ -25,8 +26,10 @@ class own_instances {
   /// Ignores a registered instance.
   void handle_told(const services::place& at, services::instance told);
   void handle_untold(const services::place& at);
+  /// The source does not list it. If the source is outdated, it stays for as long as the node has its server.
+  void handle_missing(const services::place& at);
   void handle_server(const node_protocol::server_status& status);
-  void handle_source(bool has_source);
+  void handle_source(bool has_source, bool is_outdated);
 
   [[nodiscard]] const std::string& name() const noexcept { return own_.host->name; }
 
@@ -40,7 +43,9 @@ class own_instances {
   std::shared_ptr<const catalog::host> local_host_;
   std::map<services::place, services::instance> told_;
   std::map<std::string, node_protocol::server_status> servers_;  ///< by id
+  std::set<services::place> missing_;                            ///< the part of `told_` that an outdated source lacks
   bool has_source_{false};
+  bool is_source_outdated_{false};
 };
 
 /// Only replicas show an instance's history, so an agent has no use for the time of a change.

@@ -9,9 +9,6 @@
 namespace muster::agents {
 namespace {
 
-/// A replica pings once a second. If it is cut off, it calls all agents silent after three seconds. An agent must have
-/// stopped believing it by then.
-constexpr duration source_silence_max = std::chrono::milliseconds{2800};
 /// A replica that is heard again may have been cut off, and then it takes the other agents for dead. They return within
 /// a second or two, and each rise of its census prolongs the probation.
 constexpr duration probation = std::chrono::seconds{2};
@@ -24,12 +21,18 @@ constexpr duration reload_return_time = std::chrono::seconds{5};
 }  // namespace
 
 void source_choice::handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now) {
-  replicas_[link] = {replica_name, replica_name == own_name_, prng{seed_ ^ link.value()}(), now, can_testify};
+  replicas_[link] = {replica_name, replica_name == own_name_, prng{seed_ ^ link.value()}(), can_testify};
   begin_probation(link, now);
 }
 
-void source_choice::handle_traffic(link_id link, instant now) {
-  if (now >= std::exchange(replicas_.at(link).last_heard, now) + source_silence_max) begin_probation(link, now);
+void source_choice::handle_silent(link_id link, instant now) {
+  replicas_.at(link).is_silent = true;
+  if (source_ == link) last_contact_ = now - node_protocol::replica_silence_max;
+}
+
+void source_choice::handle_responsive(link_id link, instant now) {
+  replicas_.at(link).is_silent = false;
+  begin_probation(link, now);
 }
 
 void source_choice::begin_probation(link_id link, instant now) {
@@ -52,14 +55,14 @@ void source_choice::handle_census(link_id link, const census& counted, instant n
 
 void source_choice::handle_closed(link_id link, instant now) {
   may_return_until_ = now + reload_return_time;
+  if (source_ == link && is_heard(link)) last_contact_ = now;
   replicas_.erase(link);
   if (source_ == link) source_.reset();
 }
 
 bool source_choice::can_serve(const replica& one, instant now) const {
   const bool is_doubted = one.is_own && one.counted.agents_heard <= 1 && now < lone_doubt_ends_at_;
-  return one.is_readable && one.counted.knows_services && !is_doubted && now >= one.trusted_from &&
-         now < one.last_heard + source_silence_max;
+  return one.is_readable && one.counted.knows_services && !is_doubted && now >= one.trusted_from && !one.is_silent;
 }
 
 bool source_choice::advance(instant now) {
@@ -82,16 +85,14 @@ bool source_choice::advance(instant now) {
   MUSTER_INVARIANT(!is_source_heard_ || source_, "an agent that has a choice has a source");
   next_change_at_ = now < lone_doubt_ends_at_ ? lone_doubt_ends_at_ : instant_never;
   for (const auto& [link, one] : replicas_) {
-    for (const auto time : {one.trusted_from, one.last_heard + source_silence_max}) {
-      if (now < time) next_change_at_ = std::min(next_change_at_, time);
-    }
+    if (now < one.trusted_from) next_change_at_ = std::min(next_change_at_, one.trusted_from);
   }
-  if (source_ && replicas_.at(*source_).is_readable) last_contact_ = replicas_.at(*source_).last_heard;
+  if (source_ && is_heard(*source_)) last_contact_ = now;
   return switches;
 }
 
-bool source_choice::is_heard(link_id link, instant now) const {
-  return has(link) && replicas_.at(link).is_readable && now < replicas_.at(link).last_heard + source_silence_max;
+bool source_choice::is_heard(link_id link) const {
+  return has(link) && replicas_.at(link).is_readable && !replicas_.at(link).is_silent;
 }
 
 std::vector<link_id> source_choice::links() const {
@@ -112,7 +113,7 @@ std::map<link_id, std::uint64_t> source_choice::witnesses(instant now) const {
 bool source_choice::awaits_witness(instant now) const {
   if (now >= source_is_new_until_) return false;
   return now < may_return_until_ || std::ranges::any_of(replicas_, [&](const auto& entry) {
-           return is_heard(entry.first, now) && !can_serve(entry.second, now);
+           return is_heard(entry.first) && !can_serve(entry.second, now);
          });
 }
 

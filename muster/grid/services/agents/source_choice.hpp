@@ -10,8 +10,9 @@
 
 namespace muster::agents {
 
-/// Chooses an agent's *source* among the replicas with which it has sessions. Any replica will do, but one that hears
-/// more agents is on the better side of a partition. Sans-IO, and owned by one strand.
+/// Chooses an agent's *source* among the replicas with which it has sessions. Any replica will do, but one that is not
+/// outdated is better, and one that hears more agents is on the better side of a partition. Sans-IO, and owned by one
+/// strand.
 class source_choice {
  public:
   /// Among equals the agent prefers the replica named `own_name`. `seed` spreads the agents over the others.
@@ -23,7 +24,11 @@ class source_choice {
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
   /// `can_testify` means that it knows `version_with_witnesses`.
   void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
-  void handle_traffic(link_id link, instant now);
+  // The agent's node judges which replicas are heard and believed.
+  void handle_silent(link_id link, instant now);
+  void handle_responsive(link_id link, instant now);
+  void handle_outdated(link_id link, bool is_outdated) { replicas_.at(link).is_outdated = is_outdated; }
+
   void handle_census(link_id link, const census& counted, instant now);
   void handle_attendance(link_id link, const attendance& present) { replicas_.at(link).present = present; }
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
@@ -34,7 +39,7 @@ class source_choice {
 
   [[nodiscard]] bool has(link_id link) const { return replicas_.contains(link); }
   /// False for an unreadable replica.
-  [[nodiscard]] bool is_heard(link_id link, instant now) const;
+  [[nodiscard]] bool is_heard(link_id link) const;
   [[nodiscard]] std::vector<link_id> links() const;
   [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
   /// The replicas that could be the source, and can testify, with the digests of their attendance.
@@ -48,6 +53,7 @@ class source_choice {
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
   [[nodiscard]] bool is_source_cut_off() const { return source_ && replicas_.at(*source_).present.is_cut_off; }
+  [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated; }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
   [[nodiscard]] std::string_view source_name() const {
     return source_ ? std::string_view{replicas_.at(*source_).name} : "";
@@ -60,15 +66,18 @@ class source_choice {
     std::string name{};
     bool is_own{false};
     std::uint64_t lot{0};
-    instant last_heard{};
     bool can_testify{false};
+    bool is_silent{false};
+    bool is_outdated{false};
     census counted{};
     attendance present{};
     bool is_readable{true};
     instant returned_at{};
     instant trusted_from{};  ///< the end of its probation
 
-    [[nodiscard]] auto merit() const { return std::tuple{counted.agents_heard, counted.knows_master, is_own}; }
+    [[nodiscard]] auto merit() const {
+      return std::tuple{!is_outdated, counted.agents_heard, counted.knows_master, is_own};
+    }
   };
 
   void begin_probation(link_id link, instant now);

@@ -59,7 +59,7 @@ bool tunnel::advance(call& open, instant now) {
   const auto id = open.request.id;
   if (open.sent_to) {
     // A silent replica may never answer. It need not be the source.
-    if (replicas_.is_heard(*open.sent_to, now)) return true;
+    if (replicas_.is_heard(*open.sent_to)) return true;
     cancel_at_replica(open);
     if (!std::exchange(open.may_repeat, false)) {
       ready_.answers.emplace_back(id, fail(errc::outcome_unknown, "the replica has not answered this agent"));

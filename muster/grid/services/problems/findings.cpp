@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
@@ -16,11 +17,23 @@ using node_protocol::server_fault;
 
 constexpr std::string_view output_lead = "; its error output ends with: ";
 
+finding kept_finding(std::string_view node, const std::map<std::string, std::string>& kept) {
+  std::vector<std::string> names;
+  for (const auto& [server, application] : kept) {
+    if (names.size() == node_protocol::missing_changes::names_max) break;
+    names.push_back(fmt::format("'{}' of application '{}'", server, application));
+  }
+  return {kind::servers_kept,
+          fmt::format("the master lacks a deployment of its predecessor, so node '{}' keeps server {}{}; deploy each "
+                      "of these applications again, also one that you then remove",
+                      node, fmt::join(names, ", "), names.size() < kept.size() ? " and more" : "")};
+}
+
 void add_warnings(findings& out, std::string_view daemon, const node_protocol::daemon_condition& condition) {
   const auto add = [&](kind found, const std::string& warning) {
     if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
   };
-  add(kind::disk_filling, condition.disk_warning);
+  add(condition.has_failing_disk() ? kind::disk_failing : kind::disk_filling, condition.disk_warning);
   add(kind::certificate_expiring, condition.certificate_warning);
 }
 
@@ -91,6 +104,9 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
   }
   if (const auto* text = grid.complaints.get(name)) out.push_back({kind::other_grid, *text});
   if (const auto* text = grid.rivals.get(name)) out.push_back({kind::name_conflict, *text});
+  if (const auto* missing = grid.missing_changes.get(name); missing != nullptr && !(*missing)->kept_servers.empty()) {
+    out.push_back(kept_finding(name, (*missing)->kept_servers));
+  }
   if (const auto* node = grid.nodes.find(name); node != nullptr && node->condition) {
     add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
   }

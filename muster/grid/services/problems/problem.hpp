@@ -26,6 +26,8 @@ enum class kind : std::uint8_t {
   address_lost,
   other_grid,
   name_conflict,
+  servers_kept,
+  disk_failing,
   disk_filling,
   certificate_expiring,
   installation_failed,
@@ -39,12 +41,12 @@ enum class kind : std::uint8_t {
 };
 
 inline constexpr auto kind_names = std::to_array<std::string_view>(
-    {"no_master",           "replica_in_trouble",   "replica_refused",     "data_differs",
-     "slave_missing",       "slave_behind",         "application_invalid", "rollout_interrupted",
-     "node_down",           "node_never_connected", "agent_missing",       "address_lost",
-     "other_grid",          "name_conflict",        "disk_filling",        "certificate_expiring",
-     "installation_failed", "server_start_failed",  "server_crashing",     "server_check_failed",
-     "group_unavailable",   "removal_paused",       "service_unavailable", "icegrid_move"});
+    {"no_master",       "replica_in_trouble",  "replica_refused",      "data_differs",        "slave_missing",
+     "slave_behind",    "application_invalid", "rollout_interrupted",  "node_down",           "node_never_connected",
+     "agent_missing",   "address_lost",        "other_grid",           "name_conflict",       "servers_kept",
+     "disk_failing",    "disk_filling",        "certificate_expiring", "installation_failed", "server_start_failed",
+     "server_crashing", "server_check_failed", "group_unavailable",    "removal_paused",      "service_unavailable",
+     "icegrid_move"});
 static_assert(kind_names.size() == static_cast<std::size_t>(kind::icegrid_move) + 1);
 
 [[nodiscard]] constexpr std::string_view to_string(kind value) {
@@ -66,6 +68,10 @@ struct problem final : catalog::counted<problem> {
         subject{in_subject},
         message{std::move(found.message)},
         since_ms{in_since_ms} {}
+  [[nodiscard]] static char letter_of(problems::kind which) { return static_cast<char>('a' + static_cast<int>(which)); }
+  [[nodiscard]] static std::string key_of(problems::kind which, std::string_view type, std::string_view name) {
+    return letter_of(which) + std::string{type} + '/' + std::string{name};
+  }
   [[nodiscard]] std::string_view id() const noexcept { return key; }
 
   std::string key;  ///< sorts by kind, then by subject

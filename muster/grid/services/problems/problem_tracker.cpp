@@ -31,6 +31,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   const auto add_node = [&](auto name, const auto*) { nodes.emplace(name); };
   for_each_changed(previous.grid.activity.nodes, grid.activity.nodes, add_node);
   for_each_changed(previous.grid.complaints, grid.complaints, add_node);
+  for_each_changed(previous.grid.missing_changes, grid.missing_changes, add_node);
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   observation::for_each_difference(previous.services.hosts, state_.services.hosts,
@@ -146,9 +147,9 @@ void problem_tracker::update_applications(const observed_state& previous, names&
 
 void problem_tracker::set_findings(std::string_view subject_type, std::string_view subject, const findings& found) {
   if (found.empty() && problems_.empty()) return;
-  auto key = fmt::format("?{}/{}", subject_type, subject);
+  auto key = problem::key_of(kind{}, subject_type, subject);
   for (std::size_t number = 0; number < kind_names.size(); ++number) {
-    key[0] = static_cast<char>('a' + number);
+    key[0] = problem::letter_of(static_cast<kind>(number));
     const auto* known = problems_.find(key);
     const auto current = std::ranges::find(found, static_cast<kind>(number), &finding::kind);
     if (current == found.end()) {

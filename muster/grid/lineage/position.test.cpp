@@ -1,4 +1,4 @@
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -17,6 +17,15 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 
 [[nodiscard]] constexpr serial next(serial from) noexcept { return serial{from.value() + 1}; }
 
+/// How a term has begun. The value is the version of the term's UUID, so it passes through releases that do not know
+/// it.
+enum class term_origin : std::uint8_t {
+  decision = 4,   ///< with a new database, by force or by an import; also all that a release before 0.5.0 does not mark
+  copy = 8,       ///< on a restored or copied database, without force
+  promotion = 9,  ///< by a handover or a promotion, without force
+  takeover = 10,  ///< by a replica that the arbiter has listed as in sync
+};
+
 /// The period in which one master orders the changes. The number rises by one when a slave is promoted (restarted as
 /// master with its own database). If two slaves are promoted at the same time, their terms have the same number and
 /// different random ids. Number 0 is "no term".
@@ -24,12 +33,11 @@ struct term {
   std::uint64_t number{0};
   uuid id;
 
-  /// A term that a restored or copied database begins without an operator's word. Its id is a UUID of version 8, so the
-  /// mark also passes through releases that do not know it.
-  [[nodiscard]] static term for_copy(std::uint64_t number, prng& random) noexcept;
+  [[nodiscard]] static term begun_by(term_origin origin, std::uint64_t number, prng& random) noexcept;
 
   [[nodiscard]] bool is_none() const noexcept { return number == 0; }
-  [[nodiscard]] bool is_begun_by_copy() const noexcept;
+  [[nodiscard]] term_origin origin() const noexcept;
+  [[nodiscard]] bool is_begun_by_copy() const noexcept { return origin() == term_origin::copy; }
   friend bool operator==(const term&, const term&) = default;
 };
 

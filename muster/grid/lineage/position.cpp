@@ -1,4 +1,4 @@
-#include "muster/grid/replication/position.hpp"
+#include "muster/grid/lineage/position.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -12,20 +12,20 @@ namespace {
 
 // RFC 9562, section 4.2: the upper half of this octet is a UUID's version.
 constexpr std::size_t uuid_version_octet = 6;
-constexpr std::uint8_t uuid_version_mask = 0xf0;
-constexpr std::uint8_t custom_uuid_version = 0x80;
+constexpr unsigned uuid_version_shift = 4;
 
 }  // namespace
 
-term term::for_copy(std::uint64_t number, prng& random) noexcept {
+term term::begun_by(term_origin origin, std::uint64_t number, prng& random) noexcept {
   auto octets = uuid::random(random).octets();
   auto& version = octets[uuid_version_octet];
-  version = static_cast<std::uint8_t>((version & ~uuid_version_mask) | custom_uuid_version);
+  version = static_cast<std::uint8_t>((version & 0x0fU) | (static_cast<unsigned>(origin) << uuid_version_shift));
   return {number, uuid{octets}};
 }
 
-bool term::is_begun_by_copy() const noexcept {
-  return (id.octets()[uuid_version_octet] & uuid_version_mask) == custom_uuid_version;
+term_origin term::origin() const noexcept {
+  const auto marked = static_cast<term_origin>(id.octets()[uuid_version_octet] >> uuid_version_shift);
+  return marked >= term_origin::copy && marked <= term_origin::takeover ? marked : term_origin::decision;
 }
 
 result<lineage> lineage::from_steps(std::vector<lineage_step> steps) {

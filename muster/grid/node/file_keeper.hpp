@@ -1,0 +1,34 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "muster/grid/node/context.hpp"
+
+namespace muster::grid_node {
+
+/// Keeps one of the node's files up to date. It has one write under way at a time, and repeats one that has failed.
+class file_keeper {
+ public:
+  /// Each new cause of a failure is logged as `failure_event`, with a message.
+  file_keeper(context& shared, event failure_event) : shared_{shared}, failure_event_{std::move(failure_event)} {}
+
+  void note_change() noexcept { is_stored_ = false; }
+  /// Whether to call `store` now.
+  [[nodiscard]] bool is_due() const noexcept { return !is_stored_ && !ticket_ && shared_.now >= retry_at_; }
+  void store(decltype(host_action::content) action);
+  /// Returns false if the action was not that of `store`.
+  bool handle(const action_done& done);
+  [[nodiscard]] instant next_deadline() const noexcept { return is_stored_ || ticket_ ? instant_never : retry_at_; }
+
+ private:
+  context& shared_;
+  const event failure_event_;
+  bool is_stored_{true};
+  std::optional<std::uint64_t> ticket_;  ///< of the write that is under way
+  instant retry_at_{};
+  std::string logged_failure_;
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstddef>
+
+#include "muster/grid/node/protocol/condition.hpp"
+
+namespace muster::grid_node {
+
+/// A thread that hangs in a file system cannot report that. So the node judges its host from outside: it is stuck if it
+/// has actions to perform, and has finished none for a long time.
+class host_watch {
+ public:
+  void note_actions(std::size_t count, instant now) noexcept {
+    if (open_ == 0) last_progress_ = now;
+    open_ += count;
+  }
+  void note_done(instant now) noexcept {
+    open_ -= open_ != 0 ? 1 : 0;
+    last_progress_ = now;
+  }
+
+  [[nodiscard]] instant stuck_at() const noexcept {
+    return open_ == 0 ? instant_never : last_progress_ + node_protocol::disk_patience;
+  }
+
+ private:
+  std::size_t open_{0};
+  instant last_progress_{};
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "muster/base/prng.hpp"
+#include "muster/grid/catalog/transfer/registry_data.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/store.hpp"
+
+namespace muster::registry {
+
+/// The commit that replaces the content of the database with `meta`. Like a new master, the import begins a new term.
+/// The imported data is not in the replication log, so the slaves must catch up from a snapshot.
+[[nodiscard]] replication::commit import_commit(replication::durable_meta meta,
+                                                const transfer::validated_data& imported, prng& random);
+
+}  // namespace muster::registry

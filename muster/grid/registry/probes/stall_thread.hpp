@@ -1,0 +1,27 @@
+#pragma once
+
+#include "muster/grid/registry/stall_watch.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::probes {
+
+/// Runs a `registry::stall_watch`. Its thread touches no disk.
+class stall_thread {
+ public:
+  stall_thread(registry::service& replica, arbiter::port* arbiter, duration interval)
+      : watch_{replica, arbiter}, interval_{interval} {
+    look();
+  }
+
+ private:
+  void look() {
+    watch_.look(strand_.now());
+    strand_.at(strand_.now() + interval_, [this] { look(); });
+  }
+
+  registry::stall_watch watch_;
+  const duration interval_;
+  os::strand strand_{{.name = "stall watch"}};
+};
+
+}  // namespace muster::probes

@@ -1,0 +1,169 @@
+#include "muster/grid/registry/role_keeper.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/ranges.h>
+
+#include "muster/grid/lineage/comparison.hpp"
+#include "muster/grid/node/protocol/histories.hpp"
+#include "muster/grid/registry/release.hpp"
+
+namespace muster::registry {
+
+void role_keeper::turn(instant now) {
+  const auto& replica = ports_.driver.replica();
+  last_contact_ = replica.accepts_changes() ? now : std::max(last_contact_.load(), replica.last_contact());
+  if (nodes_arrive_at_ == instant_never && ports_.driver.is_serving()) nodes_arrive_at_ = now + arrival_timeout_;
+  if (held_promotion_ && now >= nodes_arrive_at_) ports_.strand.post(std::exchange(held_promotion_, nullptr));
+  forget_with_master(now);
+}
+
+duration role_keeper::staleness() const {
+  const auto state = ports_.publisher.current();
+  if (state->role == replication::role::master && !state->master_name.empty()) return {};
+  const instant contact = last_contact_;
+  return contact == instant::min() ? duration::max() : std::max(ports_.strand.now() - contact, duration{});
+}
+
+// --- Promotion ---
+
+void role_keeper::promote(const std::string& name, bool force, change_done answer) {
+  ports_.strand.post([=, this, answer = std::move(answer)] { promote_here(name, force, answer); });
+}
+
+void role_keeper::promote_here(const std::string& name, bool force, const change_done& answer) {
+  if (const auto checked = ports_.publisher.check_all_run("0.2"); !checked) return answer(fail(checked.error()));
+  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.own_endpoints().driven_rollouts.empty()) {
+    return answer(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
+  }
+  if (!force && would_replace_master(name)) {
+    if (const auto checked = check_against_nodes(); !checked) return answer(fail(checked.error()));
+    if (ports_.strand.now() < nodes_arrive_at_) {
+      if (held_promotion_) return answer(fail(errc::conflict, "replica '{}' is being promoted; try again", name));
+      held_promotion_ = [=, this] { promote_here(name, force, answer); };
+      return;
+    }
+  }
+  ports_.driver.promote(name, force, after_turn(answer));
+}
+
+bool role_keeper::would_replace_master(const std::string& successor) const {
+  const auto status = ports_.driver.replica().status();
+  // An arbiter lists only replicas with all acknowledged changes, so no node can know better.
+  return successor == ports_.publisher.own_endpoints().published.name && ports_.driver.is_serving() &&
+         status.role == replication::role::slave && status.master_name.empty() &&
+         std::ranges::count(status.in_sync, successor) == 0;
+}
+
+result<void> role_keeper::check_against_nodes() const {
+  const auto& own = ports_.driver.replica().history();
+  const auto state = ports_.publisher.current();
+  std::set<std::string> witnesses;
+  std::set<std::string> servers;
+  replication::serial fork = own.last;
+  std::uint64_t seen = 0;
+  for (const auto& node : state->nodes.missing_changes) {
+    const auto& missing = *node.value;
+    const auto found = compare(to_history(own.database, missing.history), own);
+    if (found.shortfall == replication::shortfall::none || found.shortfall == replication::shortfall::given_up) {
+      continue;
+    }
+    witnesses.emplace(node.id());
+    servers.insert(missing.changed_servers.begin(), missing.changed_servers.end());
+    fork = std::min(fork, found.fork);
+    seen = std::max(seen, missing.history.serial);
+  }
+  if (witnesses.empty()) return check_against_old_nodes();
+  const auto first_few = [](const std::set<std::string>& names) {
+    const auto count = std::min(names.size(), node_protocol::missing_changes::names_max);
+    const auto end = std::next(names.begin(), static_cast<std::ptrdiff_t>(count));
+    return fmt::format("'{}'{}", fmt::join(names.begin(), end, "', '"), end == names.end() ? "" : " and more");
+  };
+  return fail(
+      errc::conflict,
+      "'{}' stays a slave: it has the changes up to {}, but those up to {} are known to node {}{}; promote a replica "
+      "that has them, or give them up with --force",
+      ports_.publisher.own_endpoints().published.name, fork, seen, first_few(witnesses),
+      servers.empty() ? "" : ", and they deploy or update server " + first_few(servers));
+}
+
+// A node before 0.5.0 does not say what it knows, but it would stop a server that this replica lacks.
+result<void> role_keeper::check_against_old_nodes() const {
+  const auto state = ports_.publisher.current();
+  for (const auto& server : state->nodes.leaving_servers) {
+    const auto* node = state->nodes.nodes.find(server.node);
+    const bool is_old = node != nullptr && (!node->condition || !is_at_least(node->condition->daemon.version, "0.5"));
+    if (!is_old || server.status.state != node_protocol::server_state::active) continue;
+    return fail(errc::conflict,
+                "'{}' stays a slave: it lacks the deployment of server '{}', which node '{}' runs; promote a replica "
+                "that has it, or give it up with --force",
+                ports_.publisher.own_endpoints().published.name, server.id(), server.node);
+  }
+  return {};
+}
+
+void role_keeper::pause_takeover(bool pauses, change_done answer) {
+  ports_.strand.post(
+      [this, pauses, answer = std::move(answer)] { ports_.driver.pause_takeover(pauses, after_turn(answer)); });
+}
+
+void role_keeper::hand_over(int attempts, done answer) {
+  ports_.strand.post([this, attempts, answer = std::move(answer)] {
+    const auto& replica = ports_.driver.replica();
+    const auto record = replica.status().record;
+    if (!record || record->is_paused) return answer({});
+    const auto successor = std::ranges::find_if(
+        record->slaves, [&](const auto& slave) { return replica.slave_peer(slave.name).has_value(); });
+    if (successor == record->slaves.end()) return answer({});
+    ports_.driver.promote(successor->name, /*force=*/false, [this, attempts, answer](const auto& outcome) {
+      if (outcome) return answer({});
+      const bool tries_again = attempts > 1 && ports_.driver.replica().accepts_changes();
+      tries_again ? hand_over(attempts - 1, answer) : answer(fail(outcome.error()));
+    });
+  });
+}
+
+role_keeper::change_done role_keeper::after_turn(change_done answer) const {
+  return [&strand = ports_.strand, answer = std::move(answer)](const result<replication::serial>& outcome) {
+    if (!strand.post([answer, outcome] { answer(outcome); })) answer(outcome);
+  };
+}
+
+// --- Retirement ---
+
+void role_keeper::retire(const std::string& name, done answer) {
+  ports_.strand.post([this, name, answer = std::move(answer)] {
+    const auto views = ports_.publisher.replica_views();
+    const auto found = std::ranges::find(views, name, &problems::replica_view::name);
+    if (found == views.end()) return answer(fail(errc::not_found, "no replica is named '{}'", name));
+    if (found->presence != problems::replica_presence::missing) {
+      return answer(fail(errc::conflict, "replica '{}' is running; stop it first", name));
+    }
+    auto& replica = ports_.driver.replica();
+    const auto known = *std::ranges::find(replica.known_replicas(), name, &replication::replica_info::name);
+    replica.forget_replica(known, ports_.strand.now());
+    ports_.publisher.republish();
+    ports_.strand.post([answer] { answer({}); });  // the end of this turn stores the change
+  });
+}
+
+// A master may never have met a replica, so only one that it has listed in its own term counts as forgotten.
+void role_keeper::forget_with_master(instant now) {
+  const auto state = ports_.publisher.current();
+  const auto* master = state->replicas->find(state->master_name);
+  if (state->phase != replication::phase::active || master == nullptr || master->slaves.empty()) return;
+  if (std::exchange(last_replicas_, state->replicas) == state->replicas) return;
+  auto before = std::exchange(listed_slaves_, {});
+  if (std::exchange(listing_term_, state->term) != state->term) before.clear();
+  for (const auto& [name, refusal] : master->slaves) {
+    before.erase(name);
+    if (refusal.empty()) listed_slaves_.insert(name);
+  }
+  auto& replica = ports_.driver.replica();
+  for (const auto& known : std::vector{replica.known_replicas()}) {
+    if (before.contains(known.name)) replica.forget_replica(known, now);
+  }
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,287 @@
+#include "sim/grid/administrator.hpp"
+
+#include <algorithm>
+
+#include <fmt/ranges.h>
+
+#include "muster/grid/registry/import_commit.hpp"
+
+namespace muster::sim::grid {
+namespace {
+
+const registry::requester operator_on_duty{.user = "admin"};
+
+bool serves(const machine& server) { return server.state() && server.state()->is_serving; }
+
+std::string refusal_of(const registry::admin_result<void>& outcome) {
+  return outcome ? "" : outcome.error().cause.message;
+}
+
+}  // namespace
+
+database restored_from(database backup) {
+  backup.content.meta = replication::mark_restored(backup.content.meta.value()).value();
+  backup.roster.clear();
+  backup.provenance = provenance::accident;
+  return backup;
+}
+
+machine* administrator::find_master() {
+  std::vector<machine*> masters;
+  std::ranges::copy_if(grid_.all, std::back_inserter(masters),
+                       [](const machine* one) { return one->state() && one->state()->accepts_changes; });
+  return masters.empty() ? nullptr : masters[run_.random.below(masters.size())];
+}
+
+// --- Commands ---
+
+void administrator::deploy(machine& master, const std::string& application, const ledger::copies& wanted) {
+  run_.say(master.name(), "** deploys {} as {}", application, wanted);
+  ledger_.note_deployment(application, wanted);
+  const auto note_answer = [=, this, &master](const registry::admin_result<void>& outcome) {
+    run_.say(master.name(), "** has deployed {}: {}", application, outcome ? "yes" : refusal_of(outcome));
+    const auto& stored = master.disk.database.programs;
+    const auto is_kept = [&](node_index where) {
+      return version_in(stored, program{application, where}.id()) == (wanted.contains(where) ? wanted.at(where) : 0);
+    };
+    // The answer waits for the nodes, so the grid may have gone on since the change was acknowledged.
+    const bool is_current = master.state() && master.state()->accepts_changes && reigns(master, grid_);
+    if (!outcome || !is_current || !std::ranges::all_of(grid_.agents(), is_kept, &machine::index)) return;
+    ledger_.note_acknowledgement(application, wanted, meta_of(master.disk.database).history.database);
+    ++changes_acknowledged_;
+  };
+  // The checker sees a replica's turn when it has ended.
+  const auto done = [this, note_answer](const registry::admin_result<void>& outcome) {
+    run_.clock.after({}, [note_answer, outcome] { note_answer(outcome); });
+  };
+  auto& replica = master.replica()->administration();
+  if (wanted.empty()) return replica.remove_application(operator_on_duty, application, done);
+  if (master.state()->view.state.find_application(application) == nullptr) {
+    return replica.add_application(operator_on_duty, descriptor_of(application, wanted), /*policy=*/{}, done);
+  }
+  replica.sync_application(operator_on_duty, descriptor_of(application, wanted), {.is_reviewed = true}, done);
+}
+
+void administrator::drain(machine& server, node_index node, bool is_drained) {
+  if (!serves(server)) return;
+  run_.say(server.name(), "** {} {}", is_drained ? "drains" : "resumes", machine_names.at(node));
+  const auto command = ++ledger_.drain_commands.at(node);
+  ledger_.is_drained.at(node).reset();
+  server.replica()->administration().drain_node(operator_on_duty, std::string{machine_names.at(node)}, {is_drained},
+                                                /*is_forced=*/true,
+                                                [=, this](const registry::admin_result<void>& outcome) {
+                                                  if (outcome && command == ledger_.drain_commands.at(node)) {
+                                                    ledger_.is_drained.at(node) = is_drained;
+                                                  }
+                                                });
+}
+
+void administrator::promote(machine& successor, bool force, const std::function<void(const std::string&)>& done) {
+  if (!serves(successor)) return done("it does not answer");
+  auto& busy_until = promotion_ends_.at(successor.index());
+  if (run_.now() < busy_until) return done("its last promotion has not ended");
+  // The command goes to the master if the successor has one.
+  const auto master = std::ranges::find(grid_.servers(), successor.state()->master_name, &machine::name);
+  const bool is_handover = master != grid_.servers().end() && serves(**master);
+  if (is_handover && (force || *master == &successor)) return done("there is a master");
+  run_.say(successor.name(), "** is promoted{}", force ? " with --force" : "");
+  auto& how = ledger_.mandates.at(successor.index());
+  if (!is_handover) how = force ? mandate::force : mandate::promotion;
+  if (is_handover && !reigns(**master, grid_)) how = mandate::restart;
+  busy_until = run_.now() + seconds{30};
+  auto& asked = is_handover ? **master : successor;
+  asked.replica()->administration().promote_replica(
+      operator_on_duty, successor.name(), force, [this, done, &successor, &busy_until, &how](const auto& outcome) {
+        busy_until = {};
+        if (!outcome && outcome.error().cause.code == errc::conflict) how = mandate::none;
+        run_.say(successor.name(), "** promotion: {}", outcome ? "done" : refusal_of(outcome));
+        run_.clock.after({}, [done, refusal = refusal_of(outcome)] { done(refusal); });
+      });
+}
+
+void administrator::forget(machine& master, const machine& retired) {
+  run_.say(master.name(), "** forgets {}", retired.name());
+  auto& replica = master.replica()->administration();
+  replica.forget_agent(operator_on_duty, retired.name(), [](const auto&) {});
+  if (retired.index() >= server_count) return;
+  const auto is_heard_by_all = [this, &master] {
+    return !grid_.machines[spare].has_power() && std::ranges::all_of(grid_.servers(), [&](const machine* server) {
+      return server->is_retired ||
+             (serves(*server) && server->state()->master_name == master.name() &&
+              grid_.net.reaches(master.index(), server->index()) && server->disk.state == disk_state::sound);
+    });
+  };
+  replica.forget_replica(operator_on_duty, retired.name(), [=, this, name = retired.name()](const auto& outcome) {
+    if (!outcome || !is_heard_by_all()) return;
+    run_.clock.after(seconds{2}, [=, this] {
+      if (is_heard_by_all()) ledger_.forgotten.insert(name);
+    });
+  });
+}
+
+void administrator::back_up(const machine& server) {
+  if (!serves(server) || server.replica()->is_blocked() || server.disk.database.provenance != provenance::grid) return;
+  run_.say(server.name(), "** is backed up");
+  backups_.push_back(server.disk.database);
+  if (backups_.size() > 2) backups_.pop_front();
+  exported_ = server.state()->view.state;
+}
+
+// --- Procedures ---
+
+void administrator::start() {
+  while (!steps_.empty()) {
+    step_began_at_ = step_began_at_.value_or(run_.now());
+    if (!steps_.front().is_done() && run_.now() - *step_began_at_ < steps_.front().patience) break;
+    steps_.pop_front();
+    step_began_at_.reset();
+  }
+  run_.clock.after(milliseconds{200}, [this] { start(); });
+}
+
+void administrator::then(std::function<void()> action) {
+  await([action = std::move(action)] {
+    action();
+    return true;
+  });
+}
+
+void administrator::await(std::function<bool()> condition, duration patience) {
+  steps_.push_back({std::move(condition), patience});
+}
+
+void administrator::stop(machine& one) {
+  then([&one] { one.stop(); });
+  await([&one] { return !one.has_daemon(); });
+}
+
+void administrator::await_serving(machine& server) {
+  await([&server] { return server.has_daemon() && (server.replica() == nullptr || serves(server)); }, seconds{15});
+}
+
+void administrator::restart(machine& one, const start_options& once) {
+  stop(one);
+  then([&one, once] { one.start(once); });
+  await_serving(one);
+  // Options are for one start.
+  then([&one] { one.start(); });
+}
+
+void administrator::promote_by_restart(machine& slave) {
+  stop(slave);
+  then([this, &slave] {
+    // A role that the replica was given lasts only as long as its name.
+    auto meta = meta_of(slave.disk.database);
+    if (meta.last_role != replication::role::slave || meta.lost) return slave.start();
+    meta.appointed.reset();
+    slave.disk.database.content.meta = encode(meta);
+    ledger_.mandates.at(slave.index()) = mandate::restart;
+    slave.start({.takes_role = true});
+  });
+  await([&slave] { return serves(slave) || !slave.failure().empty(); }, seconds{15});
+  then([&slave] { slave.start(); });
+}
+
+void administrator::restart_with_force(machine& server) {
+  stop(server);
+  then([this, &server] {
+    ledger_.mandates.at(server.index()) = mandate::force;
+    server.start({.force = true});
+  });
+  await_serving(server);
+  then([&server] { server.start(); });
+}
+
+void administrator::copy_from(const std::string& source, machine& slave) {
+  stop(slave);
+  then([=, this, &slave] {
+    // The copy gives up what only this replica has.
+    slave.disk.database.provenance = provenance::accident;
+    ledger_.note_lost_database(grid_);
+    for (const auto* server : grid_.all) {
+      if (server->state() && server->state()->accepts_changes) ledger_.give_up_all_but(server->disk.database.programs);
+    }
+    slave.start({.initdb_from_replica = source});
+  });
+  await([&slave] { return serves(slave) || !slave.failure().empty(); }, seconds{20});
+  then([&slave] { slave.start(); });
+}
+
+void administrator::copy_to_slaves(const machine& master) {
+  for (auto* slave : grid_.servers()) {
+    if (slave != &master && !slave->is_retired) copy_master(*slave);
+  }
+}
+
+void administrator::pause_takeover(bool pauses) {
+  if (!run_.has_arbiter) return;
+  const auto is_done = std::make_shared<bool>();
+  await([=, this] {
+    auto& server = grid_.any_server();
+    if (!*is_done && serves(server)) {
+      server.replica()->administration().pause_takeover(
+          operator_on_duty, pauses, [is_done](const auto& outcome) { *is_done = *is_done || outcome.has_value(); });
+    }
+    return *is_done;
+  });
+}
+
+void administrator::restore(machine& server) {
+  pause_takeover(/*pauses=*/true);
+  for (auto* other : grid_.servers()) {
+    if (other != &server && other->state() && other->state()->role == replication::role::master) stop(*other);
+  }
+  stop(server);
+  then([this, &server] {
+    run_.say(server.name(), "** is restored");
+    server.disk.database = restored_from(backups_.front());
+    ledger_.note_lost_database(grid_);
+    if (!run_.has_arbiter) ledger_.mandates.at(server.index()) = mandate::force;
+    server.start({.force = !run_.has_arbiter});
+  });
+  await_serving(server);
+  then([&server] { server.start(); });
+  if (run_.has_arbiter) {
+    then([this, &server] { promote(server, /*force=*/true, [](const std::string&) {}); });
+    await([&server] { return serves(server) && server.state()->accepts_changes; }, seconds{15});
+  }
+  copy_to_slaves(server);
+  pause_takeover(/*pauses=*/false);
+}
+
+void administrator::import(machine& master, bool into_new_directory) {
+  pause_takeover(/*pauses=*/true);
+  stop(master);
+  then([=, this, &master] {
+    auto& stored = master.disk.database;
+    const auto meta = into_new_directory ? replication::durable_meta{} : meta_of(stored);
+    if (meta.lost || meta.last_role == replication::role::slave) return;
+    run_.say(master.name(), "** imports into {} directory", into_new_directory ? "a new" : "its");
+    if (run_.has_arbiter) grid_.arbiter.lose_record();
+    const transfer::proxy_text_codec no_proxies;
+    const auto imported = transfer::validate(transfer::to_registry_data(exported_, no_proxies), no_proxies).value();
+    replication::testing::memory_store store;
+    MUSTER_INVARIANT(store.commit(registry::import_commit(meta, imported, run_.random)).has_value(), "memory has room");
+    stored = {.content = store.live_copy, .programs = versions_in(exported_), .provenance = provenance::accident};
+    stored.term = meta_of(stored).history.terms.current();
+    // With a new database, the grid goes on only when the slaves have been told to copy it.
+    if (!into_new_directory) ledger_.mandates.at(master.index()) = mandate::force;
+    ledger_.note_lost_database(grid_);
+    ledger_.give_up_all_but(stored.programs);
+  });
+  then([&master] { master.start(); });
+  await_serving(master);
+  if (into_new_directory) copy_to_slaves(master);
+  pause_takeover(/*pauses=*/false);
+}
+
+void administrator::leave_grid(machine& one) {
+  stop(one);
+  then([this, &one] {
+    one.disk.node.grid.reset();
+    ledger_.note_lost_files(one.index(), /*loses_grid=*/true);
+    one.start();
+  });
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,183 @@
+#include "sim/grid/agent_process.hpp"
+
+#include <algorithm>
+
+#include "muster/grid/node/recollection.hpp"
+
+namespace muster::sim::grid {
+namespace {
+
+using grid_node::node;
+
+result<bytes> read_file(const std::optional<bytes>& file) {
+  return file ? result<bytes>{*file} : fail(errc::not_found, "there is no such file");
+}
+
+}  // namespace
+
+agent_process::agent_process(const surroundings& around, grid::host& programs,
+                             std::function<void(const std::string&)> on_end)
+    : around_{around}, host_{programs}, on_end_{std::move(on_end)} {
+  auto& run = around_.run;
+  auto& files = around_.disk.node;
+  const std::string name{machine_names.at(around_.machine)};
+  std::vector<std::string> configured;
+  for (const auto machine : around_.locator) {
+    configured.push_back(locator_address_of(machine));
+    locators_.emplace(machine, grid_node::found_by::configuration);
+  }
+  auto found = grid_node::recall(read_file(files.grid), read_file(files.plans), configured).value();
+  for (const auto& entry : found.events) around_.log.write(entry);
+  for (const auto& known : found.grid.value_or(node_protocol::known_grid{}).replicas) {
+    locators_.emplace(machine_at(known.address.internal), grid_node::found_by::hearsay);
+  }
+
+  const auto role = around_.machine < server_count ? catalog::host_role::server : catalog::host_role::agent;
+  agent_.emplace(
+      muster::agents::agent::options{.host = {.name = name, .address = name, .role = role}, .seed = run.random()},
+      muster::agents::stored_services{}, run.wall_clock_ms(), strand_.now());
+  if (found.grid && files.knowledge) agent_->restore(*files.knowledge, run.wall_clock_ms(), strand_.now());
+  machine_state_.is_drained = files.is_drained;
+
+  node_.emplace(grid_node::options{.facts = {.name = name, .data_directory = "/data"},
+                                   .incarnation = uuid::random(run.random),
+                                   .traces_replicas = true,
+                                   .is_drained = files.is_drained,
+                                   .is_agent = true,
+                                   .grid = std::move(found.grid),
+                                   .locator_addresses = std::move(configured),
+                                   .starts_without_replica = true,
+                                   .stored_plans = std::move(found.plans)},
+                host_.scan(), run.random, strand_.now());
+  strand_.at_turn_end([this] { turn(); });
+  strand_.post([] {});
+  keep_using_disk();
+}
+
+template <typename Handle, typename... Arguments>
+void agent_process::input(Handle handle, Arguments... arguments) {
+  strand_.post([this, handle, ... arguments = std::move(arguments)]() mutable {
+    std::invoke(handle, *node_, std::move(arguments)..., strand_.now());
+  });
+}
+
+void agent_process::stop() {
+  agent_->handle_stop();
+  input(&node::handle_stop);
+}
+
+void agent_process::hand_over() { input(&node::handle_reload); }
+
+void agent_process::handle_process_ended(const grid_node::process_ended& ended) {
+  input(&node::handle_process_ended, ended);
+}
+
+void agent_process::handle_grid_changed(const uuid& database) { input(&node::handle_grid_changed, database); }
+
+void agent_process::keep_using_disk() {
+  strand_.after(seconds{3}, [this] {
+    if (around_.disk.state == disk_state::sound && knowledge_->facts) {
+      around_.disk.node.knowledge = knowledge_->to_store(around_.run.wall_clock_ms(), strand_.now());
+    }
+    if (around_.run.defect != sabotage::ignores_disks) {
+      input(&node::handle_condition, probe_.look(around_.disk, around_.run.now()));
+    }
+    keep_using_disk();
+  });
+}
+
+void agent_process::turn() {
+  if (node_->has_stopped()) return;
+  perform(agent_->poll_ready(around_.run.wall_clock_ms(), strand_.now()));
+  perform(node_->poll_ready(strand_.now()));
+  strand_.wake_at(std::min(node_->next_deadline(), agent_->next_deadline()));
+  if (node_->has_stopped()) {
+    strand_.after(milliseconds{1}, [this] { std::function{on_end_}(std::string{node_->failure()}); });
+  }
+}
+
+void agent_process::perform(grid_node::ready effects) {
+  for (const auto& entry : effects.events) around_.log.write(entry);
+  for (const auto& record : effects.records) enqueue(record.server, record);
+  for (const auto& action : effects.actions) enqueue(action.server, action);
+  for (auto& [link, message] : effects.messages) send(link, std::move(message));
+  for (const auto& call : effects.calls) input(&node::handle_call_done, grid_node::call_done{call.server, call.ticket});
+  for (const auto link : effects.closed_links) sockets_.erase(link);
+  for (const auto& wanted : effects.new_links) connect(wanted);
+  std::erase_if(locators_, [&](const auto& entry) {
+    return entry.second == grid_node::found_by::hearsay && !effects.strangers.empty() &&
+           effects.strangers.contains(catalog::endpoints_text(proxy_of(entry.first).view()));
+  });
+  if (effects.wants_search) search(effects.connected_replicas);
+  if (!effects.is_drained && effects.changed_servers.empty() && effects.for_agent.empty()) return;
+  strand_.post([this, effects = std::make_shared<grid_node::ready>(std::move(effects))] {
+    machine_state_.is_drained = effects->is_drained.value_or(machine_state_.is_drained);
+    agent_->handle_machine(machine_state_);
+    for (const auto& status : effects->changed_servers) agent_->handle_server(status);
+    for (const auto& happened : effects->for_agent) agent_->handle_session(happened, strand_.now());
+  });
+}
+
+void agent_process::perform(const muster::agents::agent::ready& effects) {
+  for (const auto& [links, content] : effects.messages) {
+    for (const auto link : links) send(link, node_protocol::agent_data{content});
+  }
+  if (effects.knowledge) knowledge_ = effects.knowledge;
+  for (const auto link : effects.links_to_close) input(&node::handle_closed, link, std::string{"it is of no use"});
+  for (const auto& entry : effects.events) around_.log.write(entry);
+}
+
+// --- The host ---
+
+void agent_process::enqueue(const std::string& server, job next) {
+  auto& queue = jobs_[server];
+  queue.push_back(std::move(next));
+  if (queue.size() == 1) strand_.after(around_.run.up_to(milliseconds{20}), [this, server] { work_off(server); });
+}
+
+void agent_process::work_off(const std::string& server) {
+  for (auto& queue = jobs_.at(server); !queue.empty(); queue.pop_front()) {
+    const auto* action = std::get_if<grid_node::host_action>(&queue.front());
+    if (action == nullptr) {
+      host_.store(std::get<grid_node::adoption_record>(queue.front()));
+    } else if (host_.blocks(*action)) {
+      return strand_.after(milliseconds{500}, [this, server] { work_off(server); });
+    } else {
+      input(&node::handle_action_done, host_.perform(*action));
+    }
+  }
+}
+
+// --- The replicas ---
+
+void agent_process::send(node_protocol::link_id link, node_protocol::to_replica message) {
+  if (const auto found = sockets_.find(link); found != sockets_.end()) found->second->send(std::move(message));
+}
+
+void agent_process::connect(const grid_node::new_link& wanted) {
+  const auto link = wanted.link;
+  auto& socket = sockets_[link];
+  socket = around_.net.connect(around_.machine, machine_at(wanted.replica), network::caller::node);
+  socket->on_packet = [this, link](packet content) {
+    input(&node::handle_message, link, std::get<node_protocol::to_node>(std::move(content)));
+  };
+  socket->on_closed = [this, link] { input(&node::handle_closed, link, std::string{"the connection has ended"}); };
+  input(&node::handle_connected, link);
+}
+
+void agent_process::search(const std::set<std::string>& connected_replicas) {
+  for (const auto& [machine, origin] : locators_) {
+    const bool is_believed = origin == grid_node::found_by::configuration ||
+                             connected_replicas.contains(catalog::endpoints_text(proxy_of(machine).view()));
+    const auto take_answer = [this, proxy = proxy_of(machine), how = origin,
+                              is_believed](const network::replica_list& listed) {
+      if (!listed) return;
+      input(&node::handle_replica_found, proxy, how);
+      if (!is_believed) return;
+      for (const auto other : *listed) locators_.emplace(other, grid_node::found_by::hearsay);
+    };
+    around_.net.ask_locator(around_.machine, machine, strand_.guarded(take_answer));
+  }
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "muster/grid/node/node.hpp"
+#include "muster/grid/services/agents/agent.hpp"
+#include "sim/grid/host.hpp"
+#include "sim/grid/replica_process.hpp"
+
+namespace muster::sim::grid {
+
+/// The node and the agent of a machine: the real cores, and what their drivers do.
+class agent_process {
+ public:
+  /// `on_end` tells that the node has stopped, with the reason if that is a failure.
+  agent_process(const surroundings& around, grid::host& programs, std::function<void(const std::string&)> on_end);
+
+  /// Stops the programs, and then ends.
+  void stop();
+  /// Ends, and leaves the programs running.
+  void hand_over();
+  void handle_process_ended(const grid_node::process_ended& ended);
+  void handle_grid_changed(const uuid& database);
+
+  /// What the agent answers from.
+  [[nodiscard]] const muster::agents::knowledge& knowledge() const noexcept { return *knowledge_; }
+
+ private:
+  using job = std::variant<grid_node::host_action, grid_node::adoption_record>;
+
+  /// Passes the arguments and the time to a function of the node, in its next turn.
+  template <typename Handle, typename... Arguments>
+  void input(Handle handle, Arguments... arguments);
+  void turn();
+  void perform(grid_node::ready effects);
+  void perform(const muster::agents::agent::ready& effects);
+  void enqueue(const std::string& server, job next);
+  void work_off(const std::string& server);
+  void send(node_protocol::link_id link, node_protocol::to_replica message);
+  void connect(const grid_node::new_link& wanted);
+  void search(const std::set<std::string>& connected_replicas);
+  /// Saves the agent's knowledge, and probes the disk.
+  void keep_using_disk();
+
+  const surroundings around_;
+  grid::host& host_;
+  const std::function<void(const std::string&)> on_end_;
+  std::optional<grid_node::node> node_;
+  std::optional<muster::agents::agent> agent_;
+  muster::agents::machine_state machine_state_;
+  std::shared_ptr<const muster::agents::knowledge> knowledge_{std::make_shared<const muster::agents::knowledge>()};
+  std::map<std::string, std::deque<job>> jobs_;  ///< by server
+  std::map<node_protocol::link_id, network::socket_pointer> sockets_;
+  std::map<node_index, grid_node::found_by> locators_;
+  disk_probe probe_;
+  strand strand_{around_.run, around_.booted_at};
+};
+
+}  // namespace muster::sim::grid

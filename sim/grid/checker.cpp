@@ -1,0 +1,257 @@
+#include "sim/grid/checker.hpp"
+
+#include <algorithm>
+
+namespace muster::sim::grid {
+namespace {
+
+constexpr duration check_interval = milliseconds{500};
+/// A node repeats a failed write after 5 s, and a failed start after at most 30 s.
+constexpr duration store_time = seconds{8};
+constexpr duration retry_time = seconds{35};
+constexpr duration boot_time = seconds{15};
+/// A connection that was cut has broken by then, and has been replaced.
+constexpr duration reconnection_time = seconds{20};
+/// The time that docs/reference/monitoring.md states.
+constexpr duration problem_time = seconds{30};
+
+bool is_broken(const machine& one) {
+  return one.disk.state == disk_state::failing || one.disk.state == disk_state::hanging;
+}
+
+const machine* find_machine(const site& grid, const std::string& name) {
+  const auto found = std::ranges::find(grid.agents(), name, &machine::name);
+  return found != grid.agents().end() ? *found : nullptr;
+}
+
+}  // namespace
+
+duration checker::measure(std::string_view condition, const std::string& subject, node_index where, bool holds) {
+  if (holds) return run_.now() - holds_since_.try_emplace({condition, where, subject}, run_.now()).first->second;
+  holds_since_.erase({condition, where, subject});
+  return {};
+}
+
+// --- Processes ---
+
+void checker::on_started(const machine& where, const std::string& id, version number) {
+  run_.say(where.name(), "starts version {} of {}", number, id);
+  const auto known = ledger_.programs.find(id);
+  if (number == 0 || known == ledger_.programs.end()) {
+    return run_.report_violation("{} runs a command that nobody has deployed, as {}", where.name(), id);
+  }
+  auto& entry = known->second;
+  entry.has_run = true;
+  if (entry.promise == promise::full && entry.is_delivered && number != entry.wanted) {
+    run_.report_violation("{} goes back to version {} of {}", where.name(), number, id);
+  }
+}
+
+void checker::on_signalled(const machine& where, const std::string& id, version number) {
+  run_.say(where.name(), "stops version {} of {}", number, id);
+  const auto& known = ledger_.programs.at(id);
+  const bool is_ordered =
+      !where.is_enabled() || where.host.is_condemned(id) || ledger_.is_drained.at(where.index()) != false;
+  if (known.promise != promise::none && number == known.wanted && !is_ordered) {
+    run_.report_violation("{} stops the healthy program {}", where.name(), id);
+  }
+}
+
+// --- Masters ---
+
+void checker::on_published(machine& where) {
+  const auto state = where.state();
+  const auto before = std::exchange(last_states_.at(where.index()), state);
+  if (state == before || !state->is_serving) return;
+  auto& stored = where.disk.database;
+  if (!before || !before->is_serving || before->serial != state->serial || before->term != state->term) {
+    stored.programs = versions_in(state->view.state);
+    stored.term = state->term;
+  }
+  const auto* master = find_machine(grid_, state->master_name);
+  if (state->phase == replication::phase::active && master != nullptr && master->disk.database.term == state->term) {
+    stored.provenance = master->disk.database.provenance;
+    stored.last_force = master->disk.database.last_force;
+  }
+  if (state->accepts_changes && (!before || !before->accepts_changes || before->term != state->term)) {
+    check_new_master(where);
+  }
+}
+
+void checker::check_new_master(const machine& master) {
+  auto how = std::exchange(ledger_.mandates.at(master.index()), mandate::none);
+  const auto& stored = master.disk.database;
+  if (how == mandate::force) {
+    auto& forced = grid_.machines[master.index()].disk.database;
+    forced.provenance = provenance::grid;
+    forced.last_force = run_.now();
+    return ledger_.give_up_all_but(stored.programs);
+  }
+  if (how == mandate::none && !reigns(master, grid_)) {
+    // Nodes cannot tell a promoted master that returns from one that has just been promoted.
+    if (stored.term.origin() != replication::term_origin::promotion) return;
+    how = mandate::restart;
+  }
+  for (auto& [id, known] : ledger_.programs) {
+    if (known.promise != promise::full || version_in(stored.programs, id) == known.wanted) continue;
+    if (how == mandate::none) {
+      return run_.report_violation("master {} has lost the acknowledged change of {}", master.name(), id);
+    }
+    const bool can_ask = how == mandate::promotion && known.database == meta_of(stored).history.database;
+    if (const auto witness = can_ask ? find_witness(master, id) : ""; !witness.empty()) {
+      return run_.report_violation("{} is promoted without the change of {}, of which {} knows", master.name(), id,
+                                   witness);
+    }
+    known.promise = promise::keeps_running;
+    if (known.wanted == 0 || !known.is_delivered) known.give_up();
+  }
+}
+
+std::string checker::find_witness(const machine& master, const std::string& id) const {
+  const auto& known = ledger_.programs.at(id);
+  for (const auto* one : grid_.agents()) {
+    const bool answers = one->has_daemon() && grid_.net.reaches(one->index(), master.index()) && !is_broken(*one) &&
+                         is_linked_for_.at(one->index()).at(master.index()) >= reconnection_time &&
+                         run_.now() - one->launched_at() >= boot_time;
+    if (!answers) continue;
+    if (one->index() == known.machine && known.is_delivered) return "node " + one->name();
+    const auto& stored = one->disk.database;
+    if (known.wanted != 0 && stored.provenance == provenance::grid && version_in(stored.programs, id) == known.wanted) {
+      return "replica " + one->name();
+    }
+  }
+  return {};
+}
+
+// --- What may last only for a while ---
+
+void checker::start() {
+  for (const auto* one : grid_.agents()) check_machine(*one);
+  for (auto& [id, known] : ledger_.programs) check_program(id, known);
+  for (const auto* server : grid_.servers()) check_answers(*server);
+  run_.clock.after(check_interval, [this] { start(); });
+}
+
+void checker::check_machine(const machine& one) {
+  const auto index = one.index();
+  has_sound_disk_for_.at(index) = measure("sound disk", {}, index, one.disk.state == disk_state::sound);
+  for (const auto* server : grid_.servers()) {
+    is_linked_for_.at(index).at(server->index()) =
+        measure("link", server->name(), index, !grid_.net.is_cut(index, server->index()));
+  }
+  const bool works = one.agent() != nullptr && one.disk.state == disk_state::sound;
+  const bool ignores_drain = works && ledger_.is_drained.at(index) == true && !one.host.running().empty();
+  if (measure("ignored drain", {}, index, ignores_drain) > boot_time) {
+    run_.report_violation("{} runs programs although it is drained", one.name());
+  }
+}
+
+void checker::check_program(const std::string& id, ledger::entry& known) {
+  const auto& one = grid_.machines[known.machine];
+  const auto sound_for = has_sound_disk_for_.at(known.machine);
+  const bool is_as_wanted = version_in(one.host.running(), id) == known.wanted;
+  const bool is_applied = known.wanted != 0 ? is_as_wanted : known.has_run && !one.disk.node.servers.contains(id);
+  const bool is_settled = is_applied && one.agent() != nullptr && known.promise != promise::none;
+  const auto subject = fmt::format("{} {}", id, known.wanted);
+  if (std::min(measure("applied", subject, 0, is_settled), sound_for) >= store_time) known.is_delivered = true;
+  if (one.disk.state != disk_state::sound || known.promise == promise::none) known.is_delivered = false;
+
+  const bool is_owed = known.is_delivered && known.wanted != 0 && one.has_power() && one.is_enabled();
+  const bool may_start = ledger_.is_drained.at(known.machine) == false && one.failure().empty() &&
+                         sound_for >= std::min(retry_time, run_.now().time_since_epoch() - seconds{1});
+  const auto down_for = measure("down", id, 0, is_owed && may_start && !is_as_wanted);
+  if (std::min(down_for, run_.now() - one.launched_at()) >
+      boot_time + (one.host.has_crashed(id) ? retry_time : duration{})) {
+    run_.report_violation("{} does not run its program {}", one.name(), id);
+  }
+
+  const auto has_program = [&](const machine* server) {
+    return server->has_daemon() && grid_.net.reaches(one.index(), server->index()) &&
+           version_in(server->disk.database.programs, id) == known.wanted;
+  };
+  const bool hides_staleness = is_owed && known.promise == promise::full && one.agent() != nullptr &&
+                               one.agent()->knowledge().has_source && std::ranges::none_of(grid_.all, has_program);
+  if (measure("not stale", id, 0, hides_staleness) > boot_time) {
+    run_.report_violation("{} does not answer as stale, although no replica that it reaches has {}", one.name(), id);
+  }
+}
+
+void checker::check_answers(const machine& server) {
+  const auto state = server.state();
+  const auto index = server.index();
+  const bool is_serving = state && state->is_serving;
+  const bool shows_no_problem = is_serving && state->problems.empty();
+  for (const auto& [id, known] : ledger_.programs) {
+    const auto deployed = version_in(server.disk.database.programs, id);
+    const bool is_down = deployed != 0 && ledger_.is_drained.at(known.machine) == false &&
+                         version_in(grid_.machines[known.machine].host.running(), id) != deployed;
+    if (measure("hidden outage", id, index, shows_no_problem && is_down) > problem_time) {
+      run_.report_violation("{} shows no problem while {} is down", server.name(), id);
+    }
+  }
+  for (const auto* one : grid_.agents()) {
+    const bool hides_disk =
+        shows_no_problem && is_broken(*one) && one->has_daemon() && grid_.net.reaches(one->index(), index);
+    if (measure("hidden disk", one->name(), index, hides_disk) > problem_time) {
+      run_.report_violation("{} shows no problem while the disk of {} fails", server.name(), one->name());
+    }
+  }
+  const auto* master = is_serving && state->is_writable() ? find_machine(grid_, state->master_name) : nullptr;
+  if (measure("false writable", {}, index, master != nullptr && (is_broken(*master) || !master->has_daemon())) >
+      problem_time) {
+    run_.report_violation("{} says that it is writable while master {} cannot write", server.name(), master->name());
+  }
+  if (!is_serving) return;
+  for (const auto& problem : state->problems) {
+    ++problems_seen_.at(static_cast<std::size_t>(problem.kind));
+    const bool misses = problem.kind == problems::kind::slave_missing || problem.kind == problems::kind::agent_missing;
+    if (misses && ledger_.forgotten.contains(problem.subject)) {
+      run_.report_violation("{} misses {} again, which was forgotten", server.name(), problem.subject);
+    }
+  }
+}
+
+// --- The end ---
+
+std::string checker::find_illness() const {
+  const auto master = std::ranges::find_if(
+      grid_.servers(), [](const machine* server) { return server->state() && server->state()->accepts_changes; });
+  for (const auto* server : grid_.servers()) {
+    const auto state = server->state();
+    if (!state || state->problems.empty()) continue;
+    return fmt::format("{} shows {}", server->name(), state->problems.begin()->message);
+  }
+  if (master == grid_.servers().end()) return "there is no master";
+  for (const auto* one : grid_.agents()) {
+    if (auto illness = one->is_retired ? "" : find_illness(*one, **master); !illness.empty()) return illness;
+  }
+  return {};
+}
+
+std::string checker::find_illness(const machine& one, const machine& master) const {
+  if (one.agent() == nullptr) return fmt::format("{} is down: {}", one.name(), one.failure());
+  if (one.replica() != nullptr && (one.state()->master_name != master.name() || !one.state()->is_writable())) {
+    return fmt::format("{} does not follow {}, and shows no problem", one.name(), master.name());
+  }
+  const auto& knowledge = one.agent()->knowledge();
+  if (!knowledge.has_source) return one.name() + " answers as stale";
+  const auto& deployed = master.disk.database.programs;
+  for (const auto& [id, known] : ledger_.programs) {
+    if (known.promise == promise::full && version_in(deployed, id) != known.wanted) {
+      return fmt::format("the acknowledged change of {} is lost", id);
+    }
+    if (known.machine == one.index() && version_in(one.host.running(), id) != version_in(deployed, id)) {
+      return fmt::format("{} is not as the master has it, and no problem says so", id);
+    }
+  }
+  std::size_t passing = 0;
+  for (const auto* service : knowledge.picture.services.sorted()) {
+    if (!service->is_built_in()) passing += static_cast<std::size_t>(service->count(catalog::health::passing));
+  }
+  if (passing != deployed.size()) {
+    return fmt::format("{} lists {} of {} programs", one.name(), passing, deployed.size());
+  }
+  return {};
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/test_machine.hpp"
+#include "muster/grid/services/agents/messages.hpp"
+#include "sim/grid/programs.hpp"
+
+namespace muster::sim::grid {
+
+enum class disk_state : std::uint8_t { sound, full, failing, hanging };
+
+/// How a database has come to its machine.
+enum class provenance : std::uint8_t {
+  grid,      ///< from the grid's master, or by an operator's word
+  accident,  ///< restored or founded anew, without force
+  snapshot,  ///< from a snapshot of a disk, which continues its term
+};
+
+/// A replica's folder.
+struct database {
+  replication::testing::memory_store::copy content{};
+  bytes roster{};
+
+  // For the checker: what the replica has last shown.
+  versions programs{};
+  replication::term term{};
+  grid::provenance provenance{provenance::grid};
+  instant last_force{};  ///< when the administrator has last forced a master of this history
+};
+
+[[nodiscard]] inline replication::durable_meta meta_of(const database& stored) {
+  return stored.content.meta ? replication::decode_meta(*stored.content.meta).value() : replication::durable_meta{};
+}
+
+/// The files of a node and its agent.
+struct node_folder {
+  std::optional<bytes> grid{};
+  std::optional<bytes> plans{};
+  std::optional<muster::agents::stored_knowledge> knowledge{};
+  std::map<std::string, bytes> servers{};  ///< the installed ones, with their records for adoption
+  bool is_drained{false};
+};
+
+struct disk {
+  disk_state state{disk_state::sound};
+  grid::database database{};
+  node_folder node{};
+
+  /// What a write that does not hang answers now.
+  [[nodiscard]] result<void> write() const {
+    if (state == disk_state::full) return fail(errc::storage_full, "No space left on device");
+    if (state == disk_state::failing) return fail(errc::io_error, "Input/output error");
+    return {};
+  }
+};
+
+/// Takes the place of `probes::condition_watch`, at its slowest.
+class disk_probe {
+ public:
+  [[nodiscard]] node_protocol::daemon_condition look(const disk& watched, instant now) {
+    if (watched.state == disk_state::sound) sound_at_ = now;
+    node_protocol::daemon_condition out{.version = "0.5.0"};
+    const auto delay = seconds{5} + (watched.state == disk_state::hanging ? node_protocol::disk_patience : duration{});
+    if (now < sound_at_.value_or(now) + delay) {
+      sound_at_ = sound_at_.value_or(now);
+    } else {
+      out.disk_warning = watched.state == disk_state::full ? "it is full" : node_protocol::disk_failure_lead;
+    }
+    return out;
+  }
+
+ private:
+  std::optional<instant> sound_at_;
+};
+
+}  // namespace muster::sim::grid

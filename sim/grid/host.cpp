@@ -1,0 +1,84 @@
+#include "sim/grid/host.hpp"
+
+#include "muster/base/overloaded.hpp"
+
+namespace muster::sim::grid {
+
+bool host::blocks(const grid_node::host_action& action) const {
+  return disk_.state == disk_state::hanging && !std::holds_alternative<grid_node::signal_process>(action.content);
+}
+
+grid_node::action_done host::perform(const grid_node::host_action& action) {
+  const auto& id = action.server;
+  grid_node::action_done done{id, action.ticket};
+  if (const auto* spawn = std::get_if<grid_node::spawn_process>(&action.content)) {
+    if (running_.contains(id)) run_.report_violation("{} is started twice", id);
+    done.pid = pids_[id] = ++last_pid_;
+    handlers_.on_start(id, running_[id] = version_of(*spawn->plan));
+  } else if (std::holds_alternative<grid_node::signal_process>(action.content)) {
+    if (!running_.contains(id)) return done;
+    handlers_.on_signal(id, running_.at(id));
+    run_.clock.after(run_.up_to(milliseconds{300}), [this, id, pid = pids_.at(id)] {
+      if (pids_[id] == pid) end(id, /*has_failed=*/false);
+    });
+  } else if (const auto written = write(action); !written) {
+    done.failure = written.error();
+  }
+  return done;
+}
+
+result<void> host::write(const grid_node::host_action& action) {
+  auto& files = disk_.node;
+  // See `store_plans`. A disk that refuses writes may also keep the old file.
+  if (std::holds_alternative<grid_node::store_plans>(action.content) && disk_.state == disk_state::full) {
+    files.plans.reset();
+  }
+  if (auto written = disk_.write(); !written) return written;
+  std::visit(overloaded{[&](const grid_node::install_server&) { files.servers.try_emplace(action.server); },
+                        [&](const grid_node::erase_data&) { files.servers.erase(action.server); },
+                        [&](const grid_node::store_drained& wanted) { files.is_drained = wanted.is_drained; },
+                        [&](const grid_node::store_grid& wanted) {
+                          if (run_.defect != sabotage::node_forgets_grid) files.grid = wanted.content;
+                        },
+                        [&](const grid_node::store_plans& wanted) {
+                          if (run_.defect != sabotage::node_loses_plans) files.plans = wanted.content;
+                        },
+                        [](const auto&) {}},
+             action.content);
+  return {};
+}
+
+void host::store(const grid_node::adoption_record& record) {
+  const auto found = disk_.node.servers.find(record.server);
+  if (found != disk_.node.servers.end()) found->second = record.content;
+}
+
+std::vector<grid_node::found_server> host::scan() const {
+  std::vector<grid_node::found_server> out;
+  for (const auto& [id, record] : disk_.node.servers) {
+    auto& found = out.emplace_back(grid_node::found_server{id});
+    if (!running_.contains(id)) continue;
+    found.pid = pids_.at(id);
+    found.adoption = record;
+  }
+  return out;
+}
+
+void host::end(const std::string& id, bool has_failed) {
+  if (running_.erase(id) == 0) return;
+  pids_.erase(id);
+  handlers_.on_end({id, has_failed, has_failed ? "exit code 1" : "exit code 0", !has_failed});
+}
+
+void host::crash(const std::string& id) {
+  crashed_.insert(id);
+  end(id, /*has_failed=*/true);
+}
+
+void host::lose_power() {
+  crashed_.clear();
+  running_.clear();
+  pids_.clear();
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/grid/node/host.hpp"
+#include "sim/grid/disk.hpp"
+
+namespace muster::sim::grid {
+
+/// The processes of a machine's programs, which outlive its daemon, and the node's access to the disk.
+class host {
+ public:
+  struct callbacks {
+    std::function<void(const std::string& id, version)> on_start;
+    std::function<void(const std::string& id, version)> on_signal;
+    std::function<void(const grid_node::process_ended&)> on_end;
+  };
+
+  host(run_state& run, grid::disk& storage, callbacks handlers)
+      : run_{run}, disk_{storage}, handlers_{std::move(handlers)} {}
+
+  /// Whether the action would wait for a hanging disk.
+  [[nodiscard]] bool blocks(const grid_node::host_action& action) const;
+  [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
+  void store(const grid_node::adoption_record& record);
+  [[nodiscard]] std::vector<grid_node::found_server> scan() const;
+
+  void crash(const std::string& id);
+  /// Since the boot. The node may then delay the next start.
+  [[nodiscard]] bool has_crashed(const std::string& id) const { return crashed_.contains(id); }
+  /// The administrator has ordered the running programs to stop.
+  void condemn() { condemned_ = pids_; }
+  [[nodiscard]] bool is_condemned(const std::string& id) const {
+    return condemned_.contains(id) && condemned_.at(id) == pids_.at(id);
+  }
+  void lose_power();
+  [[nodiscard]] const versions& running() const noexcept { return running_; }
+
+ private:
+  [[nodiscard]] result<void> write(const grid_node::host_action& action);
+  void end(const std::string& id, bool has_failed);
+
+  run_state& run_;
+  grid::disk& disk_;
+  const callbacks handlers_;
+  versions running_;
+  std::map<std::string, std::int32_t> pids_;
+  std::map<std::string, std::int32_t> condemned_;
+  std::set<std::string> crashed_;
+  std::int32_t last_pid_{0};
+};
+
+}  // namespace muster::sim::grid

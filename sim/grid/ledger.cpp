@@ -1,0 +1,74 @@
+#include "sim/grid/ledger.hpp"
+
+#include <algorithm>
+
+namespace muster::sim::grid {
+namespace {
+
+version version_on(const ledger::copies& wanted, node_index machine) {
+  return wanted.contains(machine) ? wanted.at(machine) : 0;
+}
+
+}  // namespace
+
+void ledger::note_deployment(const std::string& application, const copies& wanted) {
+  applications[application] = wanted;
+  for (node_index machine = 0; machine < agent_count; ++machine) {
+    auto& known = programs[program{application, machine}.id()];
+    const auto number = version_on(wanted, machine);
+    known.machine = machine;
+    if (known.wanted != number) known = {.machine = machine, .wanted = number, .has_run = known.has_run};
+  }
+}
+
+void ledger::note_acknowledgement(const std::string& application, const copies& wanted, const uuid& database) {
+  // A later command may have overtaken this one's answer.
+  if (applications.at(application) != wanted) return;
+  for (node_index machine = 0; machine < agent_count; ++machine) {
+    auto& known = programs.at(program{application, machine}.id());
+    if (!known.is_given_up) known.promise = promise::full;
+    known.database = database;
+  }
+}
+
+void ledger::give_up_all_but(const versions& chosen) {
+  for (auto& [id, known] : programs) {
+    if (version_in(chosen, id) != known.wanted) known.give_up();
+  }
+  forgotten.clear();
+}
+
+void ledger::note_lost_database(const site& grid) {
+  for (auto& [id, known] : programs) {
+    const auto holds = [&, &name = id, wanted = known.wanted](const machine* server) {
+      const auto& stored = server->disk.database;
+      return !server->is_retired && stored.provenance == provenance::grid && !stored.term.is_none() &&
+             version_in(stored.programs, name) == wanted;
+    };
+    if (std::ranges::none_of(grid.servers(), holds)) known.give_up();
+  }
+  forgotten.clear();
+}
+
+void ledger::note_lost_files(node_index machine, bool loses_grid) {
+  for (auto& [id, known] : programs) {
+    if (known.machine != machine) continue;
+    known.has_run = known.is_delivered = false;
+    if (loses_grid || known.promise == promise::keeps_running) known.give_up();
+  }
+}
+
+bool reigns(const machine& master, const site& grid) {
+  const auto& own = master.disk.database;
+  const auto outranks = [&](const machine* other) {
+    const auto& theirs = other->disk.database;
+    const bool is_chosen = theirs.provenance == provenance::grid
+                               ? !theirs.term.is_begun_by_copy()
+                               : theirs.term.origin() == replication::term_origin::promotion;
+    return theirs.last_force > own.last_force ||
+           (is_chosen && theirs.term != own.term && theirs.term.number >= own.term.number);
+  };
+  return own.provenance == provenance::grid && std::ranges::none_of(grid.servers(), outranks);
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "sim/grid/machine.hpp"
+
+namespace muster::sim::grid {
+
+/// What the grid owes for the version of a program that the administrator has asked for last.
+enum class promise : std::uint8_t {
+  none,           ///< no master has acknowledged it, or it was given up, or it was lost with all its disks
+  keeps_running,  ///< it was acknowledged, but a replica that lacks it has become the master without force
+  full,
+};
+
+/// How the administrator has last tried to make a replica the master.
+enum class mandate : std::uint8_t { none, promotion, restart, force };
+
+/// The checker's own history of the grid. It knows only commands, their answers, and accidents.
+struct ledger {
+  struct entry {
+    node_index machine{};
+    version wanted{0};
+    grid::promise promise{promise::none};
+    uuid database{};           ///< of the master that has acknowledged it
+    bool is_given_up{false};   ///< the node may hear of that even after a master has acknowledged `wanted` again
+    bool has_run{false};       ///< in any version, since the machine has last lost files
+    bool is_delivered{false};  ///< the machine has had the time to store that it runs `wanted`, or runs nothing
+
+    void give_up() noexcept {
+      is_given_up = true;
+      promise = promise::none;
+      is_delivered = false;
+    }
+  };
+  using copies = std::map<node_index, version>;
+
+  std::map<std::string, copies> applications{};  ///< as the administrator's files have them
+  std::map<std::string, entry> programs{};       ///< by id
+  version last_version{0};
+  /// Nothing while a command's outcome is unknown.
+  std::array<std::optional<bool>, agent_count> is_drained{false, false, false, false, false, false};
+  std::array<std::uint64_t, agent_count> drain_commands{};  ///< only the answer to the last one counts
+  std::array<mandate, machine_names.size()> mandates{};
+  std::set<std::string> forgotten{};  ///< machines whose retirement all servers have heard of
+
+  void note_deployment(const std::string& application, const copies& wanted);
+  void note_acknowledgement(const std::string& application, const copies& wanted, const uuid& database);
+  /// The administrator has chosen this data over any other.
+  void give_up_all_but(const versions& chosen);
+  /// Call it when a database has been destroyed or replaced.
+  void note_lost_database(const site& grid);
+  /// With `loses_grid`, the node no longer knows whom to believe.
+  void note_lost_files(node_index machine, bool loses_grid);
+};
+
+/// Whether the grid is bound by what this master acknowledges. It is not if the master runs on a copy, or has been
+/// replaced and does not know it yet; see docs/reference/replicas.md.
+[[nodiscard]] bool reigns(const machine& master, const site& grid);
+
+}  // namespace muster::sim::grid

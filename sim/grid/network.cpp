@@ -1,0 +1,120 @@
+#include "sim/grid/network.hpp"
+
+#include "muster/grid/locator/ice_encoding.hpp"
+
+namespace muster::sim::grid {
+namespace {
+
+constexpr std::int32_t replica_port = 4061;
+constexpr duration retransmission_interval = milliseconds{400};
+constexpr duration connection_timeout = seconds{15};
+constexpr duration search_timeout = seconds{2};
+
+}  // namespace
+
+catalog::encoded_proxy proxy_of(node_index machine) {
+  const auto header = catalog::encoded_proxy::indirect({"replica", ""}, /*adapter_id=*/"");
+  bytes out{header.view().header.begin(), header.view().header.end()};
+  out.insert(out.end(), {/*endpoints=*/1, /*tcp=*/1, 0});
+  const auto start = locator::begin_encapsulation(out, locator::encoding::v1_1);
+  locator::append_string(out, machine_names.at(machine));
+  locator::append_i32(out, replica_port);
+  constexpr std::int32_t timeout_ms = 60'000;
+  locator::append_i32(out, timeout_ms);
+  out.push_back(/*compress=*/0);
+  locator::end_encapsulation(out, start);
+  return catalog::encoded_proxy::read(out).value();
+}
+
+node_index machine_at(const catalog::encoded_proxy& proxy) {
+  const auto host = catalog::ip_endpoints_of(proxy.view()).at(0).host;
+  return static_cast<node_index>(std::ranges::find(machine_names, host) - machine_names.begin());
+}
+
+std::string locator_address_of(node_index machine) {
+  return fmt::format("{}:{}", machine_names.at(machine), replica_port);
+}
+
+/// Side 0 has called side 1.
+struct network::connection {
+  struct end {
+    node_index machine{};
+    socket* owner{nullptr};
+    std::deque<std::optional<packet>> inbox{};  ///< nothing stands for the other end's close
+    bool is_due{false};
+    instant waits_since{instant_never};
+
+    void close() {
+      // The callback may destroy the socket.
+      if (auto* closing = std::exchange(owner, nullptr)) std::function{closing->on_closed}();
+    }
+  };
+  std::array<end, 2> ends;
+  std::optional<caller> unaccepted;
+};
+
+network::socket::socket(network& net, std::shared_ptr<connection> line, std::size_t side)
+    : network_{net}, line_{std::move(line)}, side_{side} {
+  line_->ends.at(side_).owner = this;
+}
+
+network::socket::~socket() {
+  if (std::exchange(line_->ends.at(side_).owner, nullptr) != nullptr) network_.enqueue(line_, 1 - side_, std::nullopt);
+}
+
+void network::set_cut(node_index one, node_index other, bool is_cut) {
+  links_.set_cut(one, other, is_cut && one != other);
+  links_.set_cut(other, one, is_cut && one != other);
+}
+
+bool network::reaches(node_index from, node_index to) const {
+  return has_power_.at(from) && has_power_.at(to) && !links_.is_cut(from, to);
+}
+
+network::socket_pointer network::connect(node_index from, node_index to, caller kind) {
+  return std::make_unique<socket>(*this, std::make_shared<connection>(connection{{{{from}, {to}}}, kind}), 0);
+}
+
+void network::enqueue(const std::shared_ptr<connection>& line, std::size_t side, std::optional<packet> content) {
+  auto& receiver = line->ends.at(side);
+  receiver.inbox.push_back(std::move(content));
+  if (std::exchange(receiver.is_due, true)) return;
+  run_.clock.after(links_.delay(), [this, line, side] { deliver(line, side); });
+}
+
+void network::deliver(const std::shared_ptr<connection>& line, std::size_t side) {
+  auto& receiver = line->ends.at(side);
+  auto& sender = line->ends.at(1 - side);
+  if (!reaches(sender.machine, receiver.machine)) {
+    if (!has_power_.at(sender.machine)) receiver.inbox = {std::nullopt};
+    receiver.waits_since = std::min(receiver.waits_since, run_.now());
+    if (run_.now() - receiver.waits_since < connection_timeout) {
+      return run_.clock.after(retransmission_interval, [this, line, side] { deliver(line, side); });
+    }
+    sender.close();
+    return receiver.close();
+  }
+  receiver.is_due = false;
+  receiver.waits_since = instant_never;
+  const auto& ports = listeners_.at(receiver.machine);
+  if (const auto kind = std::exchange(line->unaccepted, std::nullopt); kind && ports) {
+    ports->accept(*kind, std::make_unique<socket>(*this, line, side));
+  }
+  for (auto& content : std::exchange(receiver.inbox, {})) {
+    if (!content) {
+      receiver.close();
+    } else if (receiver.owner != nullptr) {
+      std::function{receiver.owner->on_packet}(*std::move(content));
+    } else if (sender.owner != nullptr) {
+      enqueue(line, 1 - side, std::nullopt);
+    }
+  }
+}
+
+void network::ask_locator(node_index from, node_index to, const std::function<void(const replica_list&)>& done) {
+  if (!reaches(from, to)) return run_.clock.after(search_timeout, [done] { done(std::nullopt); });
+  run_.clock.after(2 * links_.delay(),
+                   [this, to, done] { done(listeners_.at(to) ? listeners_.at(to)->locate() : std::nullopt); });
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,86 @@
+#pragma once
+
+#include <array>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "muster/grid/node/protocol/messages.hpp"
+#include "muster/grid/replication/messages.hpp"
+#include "sim/grid/run_state.hpp"
+
+namespace muster::sim::grid {
+
+using packet = std::variant<replication::message, node_protocol::to_node, node_protocol::to_replica>;
+
+/// The endpoints of a machine's replica, and the way back from them.
+[[nodiscard]] catalog::encoded_proxy proxy_of(node_index machine);
+[[nodiscard]] node_index machine_at(const catalog::encoded_proxy& proxy);
+/// As `known_grid::configured` has it.
+[[nodiscard]] std::string locator_address_of(node_index machine);
+
+/// Connects the machines like TCP. Packets arrive in order. They wait while a link is cut or a machine is off, and a
+/// connection that has waited for long breaks.
+class network {
+ public:
+  class socket;
+  using socket_pointer = std::unique_ptr<socket>;
+  enum class caller : std::uint8_t { replica, node };
+  using replica_list = std::optional<std::vector<node_index>>;
+
+  /// The ports of a running replica.
+  struct listener {
+    std::function<void(caller, socket_pointer)> accept;
+    /// The replicas that its locator lists. Nothing while that is closed.
+    std::function<replica_list()> locate;
+  };
+
+  explicit network(run_state& run) : run_{run} {}
+
+  void set_power(node_index machine, bool is_on) { has_power_.at(machine) = is_on; }
+  void listen(node_index machine, std::optional<listener> ports) { listeners_.at(machine) = std::move(ports); }
+  void set_cut(node_index one, node_index other, bool is_cut);
+  void heal() { links_.heal_all(); }
+  [[nodiscard]] bool is_cut(node_index from, node_index to) const { return links_.is_cut(from, to); }
+  [[nodiscard]] bool reaches(node_index from, node_index to) const;
+
+  /// The socket closes if no replica runs there.
+  [[nodiscard]] socket_pointer connect(node_index from, node_index to, caller kind);
+  /// Answers once, and within the time limit of a search.
+  void ask_locator(node_index from, node_index to, const std::function<void(const replica_list&)>& done);
+
+ private:
+  struct connection;
+  void enqueue(const std::shared_ptr<connection>& line, std::size_t side, std::optional<packet> content);
+  void deliver(const std::shared_ptr<connection>& line, std::size_t side);
+
+  run_state& run_;
+  links links_{machine_names.size(), run_.random};
+  std::array<bool, machine_names.size()> has_power_{};
+  std::array<std::optional<listener>, machine_names.size()> listeners_{};
+};
+
+/// One end of a connection. The other end learns of its destruction after the packets that it has sent.
+class network::socket {
+ public:
+  socket(network& net, std::shared_ptr<connection> line, std::size_t side);
+  socket(const socket&) = delete;
+  socket& operator=(const socket&) = delete;
+  ~socket();
+
+  void send(packet content) { network_.enqueue(line_, 1 - side_, std::move(content)); }
+
+  // Both may destroy the socket.
+  std::function<void(packet)> on_packet;
+  std::function<void()> on_closed;
+
+ private:
+  network& network_;
+  const std::shared_ptr<connection> line_;
+  const std::size_t side_;
+};
+
+}  // namespace muster::sim::grid

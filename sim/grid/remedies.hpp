@@ -1,0 +1,39 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "sim/grid/administrator.hpp"
+
+namespace muster::sim::grid {
+
+/// Reads the problems that the replicas show, and has the `administrator` do what they say. It does nothing that no
+/// problem asks for, and waits a while first, because most problems end by themselves.
+class remedies {
+ public:
+  remedies(site& grid, ledger& history, administrator& admin) : grid_{grid}, ledger_{history}, admin_{admin} {}
+
+  void start();
+
+ private:
+  /// Ends what the administrator has begun: stops, drains and pauses.
+  void finish_own_work();
+  void find_a_master();
+  /// Returns whether it has done anything.
+  bool follow(const problems::problem& shown, machine& reporter, machine* master);
+  bool mend_replica(machine& replica, std::string_view advice, machine* master);
+  /// Deploys the applications again that the master has otherwise than the machine.
+  void deploy_again(machine& master, const machine& one);
+
+  site& grid_;
+  run_state& run_{grid_.run};
+  ledger& ledger_;
+  administrator& admin_;
+  instant quiet_until_{};
+  std::uint64_t failed_promotions_{0};
+  const machine* last_restarted_{nullptr};
+  std::string last_refusal_;
+};
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,154 @@
+#include "sim/grid/replica_links.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "muster/grid/replication/strangers.hpp"
+
+namespace muster::sim::grid {
+
+struct replica_links::search {
+  replication::describe question;
+  std::map<node_index, replication::trail> trails{};
+  std::set<node_index> asked{};
+};
+
+void replica_links::open(registry::service& service) {
+  service_ = &service;
+  service.nodes().attach(*this);
+  const auto accept = [this](network::caller kind, network::socket_pointer socket) {
+    if (kind == network::caller::node) return add_node(std::move(socket));
+    add_replica(std::move(socket));
+  };
+  network_.listen(machine_, network::listener{accept, std::bind_front(&replica_links::locate, this)});
+}
+
+void replica_links::close_all() {
+  if (std::exchange(service_, nullptr) != nullptr) network_.listen(machine_, std::nullopt);
+  sockets_.clear();
+}
+
+std::vector<std::string> replica_links::configured_locators() const {
+  std::vector<std::string> out;
+  if (locator_.size() > 1) std::ranges::transform(locator_, std::back_inserter(out), locator_address_of);
+  return out;
+}
+
+network::replica_list replica_links::locate() const {
+  const auto state = service_->current();
+  if (!state->is_serving && !awaits_founding_) return std::nullopt;
+  std::vector<node_index> out;
+  for (const auto& replica : state->replicas->replicas) out.push_back(machine_at(replica.published.client));
+  return out;
+}
+
+// --- Nodes ---
+
+void replica_links::add_node(network::socket_pointer socket) {
+  const node_protocol::link_id link{++last_id_};
+  socket->on_packet = [this, link](packet content) {
+    auto& message = std::get<node_protocol::to_replica>(content);
+    if (run_.defect == sabotage::hides_missing_changes &&
+        std::holds_alternative<node_protocol::missing_changes>(message)) {
+      return;
+    }
+    service_->nodes().handle_message(link, /*address=*/"", std::move(message));
+  };
+  socket->on_closed = [this, link] {
+    close(link);
+    service_->nodes().handle_closed(link);
+  };
+  sockets_[link.value()] = std::move(socket);
+}
+
+void replica_links::send(node_protocol::link_id link, const node_protocol::to_node& message) {
+  const auto found = sockets_.find(link.value());
+  if (found == sockets_.end()) return;
+  auto sent = message;
+  if (run_.defect == sabotage::hides_terms) {
+    if (auto* welcome = std::get_if<node_protocol::welcome>(&sent)) welcome->status.terms.clear();
+    if (auto* status = std::get_if<node_protocol::replica_status>(&sent)) status->terms.clear();
+  }
+  found->second->send(std::move(sent));
+}
+
+// --- Replicas ---
+
+std::uint64_t replica_links::add_replica(network::socket_pointer socket) {
+  const auto peer = ++last_id_;
+  socket->on_packet = [this, peer](packet content) {
+    receive(peer, std::get<replication::message>(std::move(content)));
+  };
+  socket->on_closed = [this, peer] {
+    sockets_.erase(peer);
+    service_->handle_peer_gone(replication::peer_id{peer});
+    // The connection may have ended long ago, so the question is asked once more on a new one.
+    const auto unanswered = questions_.extract(peer);
+    if (!unanswered) return;
+    const auto& [round, machine] = unanswered.mapped();
+    if (round->asked.insert(machine_names.size() + machine).second && round->asked.erase(machine) != 0) {
+      ask_replica(round, machine);
+    }
+  };
+  sockets_[peer] = std::move(socket);
+  return peer;
+}
+
+void replica_links::send(replication::outgoing message) {
+  const auto found = sockets_.find(message.to.value());
+  if (found != sockets_.end()) found->second->send(std::move(message.content));
+}
+
+void replica_links::receive(std::uint64_t peer, replication::message message) {
+  const auto* answer = std::get_if<replication::description>(&message);
+  const bool is_awaited = answer != nullptr && answer->round == current_round_;
+  if (const auto question = questions_.extract(is_awaited ? peer : 0)) {
+    const auto& [round, machine] = question.mapped();
+    const auto& way = round->trails[machine];
+    const auto verdict = judge_answer(round->question.from, answer->from, way, /*keeps_role=*/true);
+    if (verdict == replication::answer_verdict::stranger && !way.is_configured) {
+      for (const auto& known : way.recorded) service_->forget_replica(known);
+    }
+    if (verdict != replication::answer_verdict::counts) return;
+    service_->handle_message(replication::peer_id{peer}, std::move(message));
+    return service_->handle_locator_answer(locator_address_of(machine));
+  }
+  service_->handle_message(replication::peer_id{peer}, std::move(message));
+}
+
+void replica_links::discover(replication::discover request) {
+  if (service_ == nullptr) return;
+  current_round_ = request.question.round;
+  questions_.clear();
+  const auto complete = strand_.guarded([this](std::uint64_t round) { service_->handle_discovery_complete(round); });
+  const search_pointer round{new search{std::move(request.question)}, [complete](const search* ended) {
+                               complete(std::unique_ptr<const search> { ended } -> question.round);
+                             }};
+  for (const auto& known : request.known_replicas) {
+    const auto machine = machine_at(registry::decode_replica_endpoints(known.endpoints).value().published.internal);
+    round->trails[machine].recorded.push_back(known);
+    ask_replica(round, machine);
+    ask_locator(round, machine, /*is_configured=*/false);
+  }
+  for (const auto machine : locator_) ask_locator(round, machine, /*is_configured=*/true);
+}
+
+void replica_links::ask_locator(const search_pointer& round, node_index machine, bool is_configured) {
+  network_.ask_locator(machine_, machine, strand_.guarded([=, this](const network::replica_list& listed) {
+    if (listed && machine == machine_) service_->handle_locator_answer(locator_address_of(machine));
+    for (const auto other : listed.value_or(std::vector<node_index>{})) {
+      round->trails[other].is_configured |= is_configured;
+      ask_replica(round, other);
+    }
+  }));
+}
+
+void replica_links::ask_replica(const search_pointer& round, node_index machine) {
+  if (machine == machine_ || round->question.round != current_round_ || !round->asked.insert(machine).second) return;
+  auto& peer = called_[machine];
+  if (!sockets_.contains(peer)) peer = add_replica(network_.connect(machine_, machine, network::caller::replica));
+  questions_[peer] = {round, machine};
+  sockets_.at(peer)->send(replication::message{round->question});
+}
+
+}  // namespace muster::sim::grid

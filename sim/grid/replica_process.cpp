@@ -1,0 +1,132 @@
+#include "sim/grid/replica_process.hpp"
+
+#include "muster/grid/registry/replication_options.hpp"
+
+namespace muster::sim::grid {
+namespace {
+
+/// Those of `muster agent --server`.
+config::registry_settings settings_of(const surroundings& around, const std::string& name, const start_options& start) {
+  const bool is_founder = around.machine == 0 && !around.run.has_arbiter;
+  config::property_map properties{
+      {"IceGrid.Registry.ReplicaName", name},
+      {"IceGrid.Registry.LMDB.Path", "registry"},
+      {"IceGrid.Registry.Client.Endpoints", "tcp -p 4061"},
+      {"IceGrid.Registry.Server.Endpoints", "tcp -p 4062"},
+      {"IceGrid.Registry.Internal.Endpoints", "tcp -p 4063"},
+      {"Ice.Default.Locator", "IceGrid/Locator:tcp -h a -p 4061"},
+      {"IceGrid.Registry.NodeSessionTimeout", "10"},
+      {"Muster.Registry.Agents", "1"},
+      {"Muster.Registry.FirstRole", is_founder || start.force || start.takes_role ? "master" : "slave"}};
+  if (around.run.has_arbiter) {
+    properties.insert({{"Muster.Registry.Arbiter", "etcd"}, {"Muster.Registry.Arbiter.Endpoints", "http://etcd:2379"}});
+  }
+  auto parsed = config::read_registry_settings(
+      properties, {.force = start.force, .initialise_from_replica = start.initdb_from_replica});
+  MUSTER_INVARIANT(parsed.has_value(), "the simulated administrator gives valid options");
+  if (start.takes_role) parsed->settings.first_role.clear();
+  return parsed->settings;
+}
+
+}  // namespace
+
+replica_process::replica_process(const surroundings& around, const std::string& name, const start_options& start,
+                                 callbacks handlers)
+    : around_{around},
+      handlers_{std::move(handlers)},
+      settings_{settings_of(around, name, start)},
+      // The advice to copy a replica says to name it in the locator.
+      links_{around.run, around.net, strand_, around.machine,
+             start.initdb_from_replica ? std::vector<node_index>{0, 1, 2} : around.locator} {
+  auto& run = around_.run;
+  store_.live_copy = around_.disk.database.content;
+  auto replication = registry::to_replication_options(settings_);
+  if (start.takes_role) replication.role = replication::role::master;
+  replication.locators = links_.configured_locators();
+  arbiter::port* const port = run.has_arbiter ? this : nullptr;
+  const auto address = proxy_of(around_.machine);
+  const auto wall_clock_ms = std::bind_front(&run_state::wall_clock_ms, &run);
+  const auto save_roster = [this](const bytes& content) {
+    return write().map([&] { around_.disk.database.roster = content; });
+  };
+  service_ = registry::service::make({.instance_name = settings_.instance_name,
+                                      .own_endpoints = {.published = {.client = address, .internal = address},
+                                                        .host = std::string{machine_names.at(around_.machine)},
+                                                        .condition = {.version = "0.5.0"}},
+                                      .replication = std::move(replication),
+                                      .sessions = {},
+                                      .nodes = {.session_timeout = settings_.sessions.node_session_timeout},
+                                      .services = settings_.services},
+                                     {.strand = strand_,
+                                      .store = *this,
+                                      .peers = links_,
+                                      .tails = *this,
+                                      .log = around_.log,
+                                      .metrics = metrics_,
+                                      .listener = *this,
+                                      .wall_clock_ms = wall_clock_ms,
+                                      .arbiter = port,
+                                      .roster = {around_.disk.database.roster, save_roster},
+                                      .on_other_database = strand_.guarded(handlers_.on_other_database)},
+                                     run.random())
+                 .value();
+  administration_ = std::make_shared<registry::administration>(
+      settings_, registry::administration::ports{.service = *service_,
+                                                 .log = around_.log,
+                                                 .wall_clock_ms = wall_clock_ms,
+                                                 .make_uuid = [&run] { return uuid::random(run.random).str(); },
+                                                 .read_templates = {}});
+  strand_.observe_turns(handlers_.on_published);
+  links_.open(*service_);
+  service_->start();
+  stall_watch_.emplace(*service_, port);
+  keep_watching();
+}
+
+void replica_process::keep_watching() {
+  if (around_.run.defect == sabotage::ignores_disks) return;
+  stall_watch_->look(strand_.now());
+  service_->set_condition(probe_.look(around_.disk, around_.run.now()));
+  strand_.after(seconds{1}, [this] { keep_watching(); });
+}
+
+void replica_process::stop(const std::function<void()>& done) {
+  service_->roles().hand_over(/*attempts=*/2, [this, done](const result<void>&) { service_->stop(done); });
+}
+
+void replica_process::halt() {
+  strand_.stop();
+  links_.close_all();
+}
+
+void replica_process::on_exit_required(std::string reason) {
+  strand_.after(milliseconds{1}, [this, reason = std::move(reason)] { handlers_.on_failure(reason); });
+}
+
+result<void> replica_process::write() {
+  while (around_.disk.state == disk_state::hanging && !strand_.has_stopped() && around_.run.step()) {
+  }
+  if (strand_.has_stopped() || around_.run.is_over) return fail(errc::io_error, "the process has ended");
+  return around_.disk.write();
+}
+
+result<void> replica_process::commit(replication::commit&& step) {
+  auto outcome = write();
+  // A failed sync may have reached the disk.
+  const bool is_written =
+      outcome || (outcome.error().code == errc::io_error && !strand_.has_stopped() && around_.run.random.chance(1, 2));
+  store_.commit_error = is_written ? std::nullopt : std::optional{outcome.error()};
+  if (store_.commit(std::move(step))) around_.disk.database.content = store_.live_copy;
+  return outcome;
+}
+
+result<std::string> replica_process::save(const replication::save_tail& tail) {
+  return write().map([&] { return tail.suggested_name; });
+}
+
+void replica_process::call_arbiter(arbiter::request request, const answer& done) {
+  if (strand_.has_stopped()) return;
+  around_.arbiter.call({.index = around_.machine, .listing = {}}, std::move(request), strand_.guarded(done));
+}
+
+}  // namespace muster::sim::grid

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "sim/outcome.hpp"
+#include "sim/worlds.hpp"
+
+namespace muster::sim::grid {
+
+/// Defects that the simulator can inject on purpose, outside the code under test. The run must find each of them.
+enum class sabotage : std::uint8_t {
+  none,
+  hides_terms,            ///< replicas do not show nodes their history, as before 0.4.0
+  hides_missing_changes,  ///< nodes do not tell replicas what these lack, as before 0.5.0
+  node_forgets_grid,      ///< a node's file about its grid is never written
+  node_loses_plans,       ///< nor is that with its plans
+  forces_copies,          ///< a restored database starts with --force
+  ignores_disks,          ///< no daemon watches its disk from outside
+  stops_on_failure,       ///< an agent whose replica fails stops its programs
+};
+/// The names of the sabotages, in the order of the enumerators.
+[[nodiscard]] std::vector<std::string_view> sabotage_names();
+
+/// Runs three servers and three plain agents, with an arbiter for every third seed. An `administrator` works on them
+/// while a `fault_injector` strikes. Then the faults end, and the administrator's `remedies` must heal the grid. The
+/// `checker` has the promises. `run_outcome::events_of_kind` counts each `problems::kind`.
+[[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
+
+}  // namespace muster::sim::grid

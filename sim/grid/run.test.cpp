@@ -1,0 +1,47 @@
+#include "sim/grid/run.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "muster/grid/services/problems/problem.hpp"
+
+namespace muster::sim::grid {
+namespace {
+
+/// Whether some seed breaks the promise with these words.
+bool is_found(sabotage defect, std::string_view words) {
+  for (std::uint64_t seed = 1; seed <= 600; ++seed) {
+    if (run_seed(seed, {static_cast<std::size_t>(defect)}).violation.find(words) != std::string::npos) return true;
+  }
+  return false;
+}
+
+TEST(simulated_grid, gives_the_same_trace_for_the_same_seed) {
+  EXPECT_EQ(run_seed(1, {}).trace_hash, run_seed(1, {}).trace_hash);
+}
+
+TEST(simulated_grid, reports_the_promise_that_each_sabotage_breaks) {
+  EXPECT_TRUE(is_found(sabotage::hides_terms, "stops the healthy program"));
+  EXPECT_TRUE(is_found(sabotage::hides_missing_changes, "is promoted without the change"));
+  EXPECT_TRUE(is_found(sabotage::node_forgets_grid, "stops the healthy program"));
+  EXPECT_TRUE(is_found(sabotage::node_loses_plans, "does not run its program"));
+  EXPECT_TRUE(is_found(sabotage::forces_copies, "stops the healthy program"));
+  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk"));
+  EXPECT_TRUE(is_found(sabotage::ignores_disks, "says that it is writable"));
+  EXPECT_TRUE(is_found(sabotage::stops_on_failure, "stops the healthy program"));
+}
+
+TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {
+  using enum problems::kind;
+  std::vector missing{no_master,    replica_in_trouble, replica_refused,      data_differs,       slave_missing,
+                      slave_behind, node_down,          node_never_connected, agent_missing,      other_grid,
+                      servers_kept, disk_failing,       disk_filling,         installation_failed};
+  for (std::uint64_t seed = 1; seed <= 600 && !missing.empty(); ++seed) {
+    const auto seen = run_seed(seed, {}).events_of_kind;
+    std::erase_if(missing, [&](problems::kind kind) { return seen.at(static_cast<std::size_t>(kind)) != 0; });
+  }
+  EXPECT_THAT(missing, ::testing::IsEmpty());
+}
+
+}  // namespace
+}  // namespace muster::sim::grid

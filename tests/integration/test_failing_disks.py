@@ -1,0 +1,74 @@
+"""A disk hangs or refuses writes. That is a problem, and it stops no program."""
+
+import json
+import unittest
+
+from support.bad_disk import hang_disk, set_disk_fails, with_bad_disk
+from support.damage import failing_reads
+from support.founded_grid import FoundedGridTest
+from support.grid import wait_until
+from support.nodes import is_alive
+from support.services import Agent
+
+
+class FailingDiskTest(FoundedGridTest):
+    def restart_with_bad_disk(self, machine):
+        machine.kill()
+        machine.start(env=with_bad_disk(machine))
+        self.wait_problems(self.founder)
+
+    def wait_writable(self, machine, status):
+        wait_until(lambda: machine.request("GET", "/health?writable")[0] == status, f"{machine.name} answers {status}")
+
+    def run_programs_on_the_slave(self):
+        """Returns the id of the program's process."""
+        self.slave.options.append("--run-programs")
+        self.restart_with_bad_disk(self.slave)
+        return self.deploy("near", self.slave)
+
+    def test_an_io_error_at_a_slave_does_not_stop_its_programs(self):
+        pid = self.run_programs_on_the_slave()
+        set_disk_fails(self.slave, True)
+        self.founder.muster("token", "create", "reader", "--right", "read")
+        self.assertEqual(self.slave.wait_end(), 1)
+        self.assertTrue(is_alive(pid))
+        self.slave.start(env=with_bad_disk(self.slave)).wait_log("event=replica_not_started")
+        self.wait_problems(self.founder, "slave_missing", "disk_failing")
+        self.founder.wait_health({"b/near-1": "passing"}, "near")
+        self.slave.kill()
+        self.slave.start()
+        self.wait_problems(self.founder)
+        self.assertTrue(is_alive(pid))
+
+    def test_a_server_that_cannot_read_its_database_still_runs_its_programs(self):
+        pid = self.run_programs_on_the_slave()
+        self.slave.stop()
+        self.assertFalse(is_alive(pid))
+        self.slave.start(prefix=failing_reads(self.slave.data / "registry/data.mdb", call="pread64"))
+        self.slave.wait_log("event=replica_not_started")
+        self.founder.wait_health({"b/near-1": "passing"}, "near")
+        self.wait_problems(self.founder, "slave_missing")
+
+    def test_a_master_that_is_stuck_in_a_commit_does_not_say_that_it_is_writable(self):
+        self.restart_with_bad_disk(self.founder)
+        with hang_disk(self.founder):
+            client = Agent(self.founder.http_port, headers={"X-Consul-Token": self.token})
+            self.addCleanup(client.send("PUT", "catalog/register", {"Node": "x", "Address": "192.0.2.1"}).close)
+            self.founder.wait_for(lambda: "is stuck" in self.founder.request("GET", "/health")[2], "tells of it")
+            status, _, text = self.founder.request("GET", "/health")
+            self.assertEqual((status, json.loads(text)["status"]), (200, "serving"))
+            self.wait_writable(self.founder, 503)
+            self.assertIn("disk_failing", self.founder.muster("status"))
+        self.wait_writable(self.founder, 200)
+        self.wait_problems(self.founder)
+
+    def test_the_status_is_not_silent_while_the_disk_of_a_plain_agent_hangs(self):
+        self.restart_with_bad_disk(self.agent)
+        with hang_disk(self.agent):
+            self.wait_problems(self.founder, "disk_failing")
+        self.wait_problems(self.founder)
+        self.assertTrue(is_alive(self.pid))
+
+
+if __name__ == "__main__":
+    unittest.main()
