@@ -74,8 +74,8 @@ void measure_100k_objects(context& env) {
   auto memory_after_restart = make_row("anonymous memory after a restart", "MiB", {at_most(0.5, times_stock)});
   auto mapped_memory = make_row("mapped pages of files after a restart", "MiB", {});
   auto slave_memory = make_row("anonymous memory of a new slave", "MiB", {});
-  auto restart_time = make_row("time until a restarted registry answers", "ms", {at_most(0.7, times_stock)});
-  auto new_slave_time = make_row("time until a new slave serves all objects", "ms", {at_most(0.7, times_stock)});
+  auto restart_time = make_row("time until a restarted registry answers", "ms", {at_most(0.35, times_stock)});
+  auto new_slave_time = make_row("time until a new slave serves all objects", "ms", {at_most(0.3, times_stock)});
   auto catch_up_time =
       make_row("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25, times_stock)});
 

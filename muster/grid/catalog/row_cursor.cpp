@@ -1,5 +1,7 @@
 #include "muster/grid/catalog/row_cursor.hpp"
 
+#include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -7,13 +9,28 @@
 #include "muster/grid/catalog/service_codec.hpp"
 
 namespace muster::catalog {
+namespace {
+
+std::optional<row> take_last(auto& records) {
+  if (records.empty()) return std::nullopt;
+  auto out = row_of(*records.back().second);
+  records.pop_back();
+  return out;
+}
+
+}  // namespace
 
 row_cursor::row_cursor(state snapshot)
     : state_{std::move(snapshot)},
-      object_{state_.objects().begin()},
-      adapter_{state_.adapters().begin()},
       application_{state_.applications().begin()},
-      rollout_{state_.applications().begin()} {}
+      rollout_{state_.applications().begin()} {
+  for (const auto& one : state_.objects()) {
+    if (!one.is_deployed()) objects_.emplace_back(one.row_key(), &one);  // otherwise it is in its application's row
+  }
+  for (const auto& one : state_.adapters()) adapters_.emplace_back(one.row_key(), &one);
+  std::ranges::sort(objects_, std::greater{});
+  std::ranges::sort(adapters_, std::greater{});
+}
 
 std::optional<row> row_cursor::next() {
   for (const table source : tables) {
@@ -26,14 +43,8 @@ std::optional<row> row_cursor::next_in(table source) {
   std::optional<row> found;
   const auto searches = [&](const auto& position) { return !found && position != std::default_sentinel; };
   switch (source) {
-    case table::objects:
-      for (; searches(object_); ++object_) {
-        if (!object_->is_deployed()) found = row_of(*object_);  // otherwise it is stored in its application's row
-      }
-      break;
-    case table::adapters:
-      for (; searches(adapter_); ++adapter_) found = row_of(*adapter_);
-      break;
+    case table::objects: return take_last(objects_);
+    case table::adapters: return take_last(adapters_);
     case table::applications:
       for (; searches(application_); ++application_) found = row_of(*application_);
       break;
