@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "apps/commands/local_token.hpp"
 #include "apps/commands/operate/api_client.hpp"
@@ -14,6 +13,7 @@
 #include "apps/subcommands.hpp"
 #include "muster/arbiter/http_client.hpp"
 #include "muster/base/base64.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/base/url.hpp"
 #include "muster/config/ip_network.hpp"
@@ -97,7 +97,7 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
   }
   const auto answer = client.greet();
   if (!answer) return fail(answer.error());
-  const auto refusal = operate::printable(member_of_answer(*answer, "error"));
+  const auto refusal = printable(member_of_answer(*answer, "error"));
   if (answer->status == 200 ? client.peer_.replica.empty() : refusal.empty()) {
     return fail(errc::incompatible, "what answers at {} is not Muster; name the agent with --agent or MUSTER_ADDR",
                 *url);
@@ -124,7 +124,8 @@ result<api::response> agent_client::greet() {
            .master = member_of_answer(*answer, "master"),
            .locator = member_of_answer(*answer, "locator"),
            .authority_file = local_port ? member_of_answer(*answer, "ca_file") : "",
-           .is_admin = member_of_answer(*answer, "right") == "admin"};
+           .is_admin = member_of_answer(*answer, "right") == "admin",
+           .requires_roles = member_of_answer(*answer, "requires_roles") == "true"};
   const auto is_recent = [&](std::string_view field) {
     return registry::is_at_least(member_of_answer(*answer, field), "0.4");
   };
@@ -159,7 +160,7 @@ result<api::response> agent_client::call(const api::request& asked) const {
   auto refusal = boost::json::parse(response.body, ignored);
   if (const auto sentence = operate::field(refusal, "error"); !sentence.empty()) {
     refusal.as_object()["error"] = sentence + "; MUSTER_TOKEN gives the command a token";
-    response.body = boost::json::serialize(refusal);
+    response.body = serialize_json(refusal);
   }
   return response;
 }
@@ -171,6 +172,7 @@ result<config::property_map> agent_client::complete_for_ice(config::property_map
   }
   properties["Ice.Default.Locator"] = peer_.locator;
   if (!token_.empty()) properties.try_emplace("IceGridAdmin.Password", token_);
+  if (peer_.requires_roles) properties.try_emplace("Muster.Tls.RequireRoles", "1");
   const auto is_for_tls = [](const auto& property) { return property.first.starts_with("IceSSL."); };
   if (!ice::has_secure_endpoint(peer_.locator)) return properties;
   if (const auto& file = authority_file_.empty() ? peer_.authority_file : authority_file_; !file.empty()) {

@@ -6,6 +6,8 @@
 
 #include "apps/subcommands.hpp"
 
+#include "muster/base/control_characters.hpp"
+
 namespace muster::apps {
 namespace {
 
@@ -14,7 +16,7 @@ void print_diagnostic(std::string_view program, std::string_view severity, std::
   // Keep the message on one line, even if it quotes text that has line feeds.
   std::ranges::replace(line, '\n', ' ');
   // A write error is ignored: if standard error is closed, only the exit status shows that the command failed.
-  (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, line).c_str(), stderr);
+  (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, printable(line)).c_str(), stderr);
 }
 
 }  // namespace

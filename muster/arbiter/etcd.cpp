@@ -2,11 +2,11 @@
 // and fields that are zero, false or empty are left out.
 
 #include <boost/crc.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "muster/arbiter/back_end.hpp"
 #include "muster/arbiter/json_response.hpp"
 #include "muster/base/base64.hpp"
+#include "muster/base/json_output.hpp"
 
 namespace muster::arbiter {
 namespace {
@@ -60,7 +60,7 @@ class etcd_back_end final : public back_end {
  private:
   result<json_response> post(const char* target, const json::object& body, instant deadline) {
     // With this header, a member without a leader fails at once.
-    http_request outgoing{"POST", target, json::serialize(body), {{"Grpc-Metadata-Hasleader", "true"}}};
+    http_request outgoing{"POST", target, serialize_json(body), {{"Grpc-Metadata-Hasleader", "true"}}};
     if (!token_.empty()) outgoing.headers["Authorization"] = token_;
     const auto incoming = client_.send(outgoing, deadline);
     if (!incoming) {

@@ -3,10 +3,9 @@
 #include <array>
 #include <ctime>
 
-#include <boost/json/serialize.hpp>
-
 #include "muster/arbiter/back_end.hpp"
 #include "muster/arbiter/json_response.hpp"
+#include "muster/base/json_output.hpp"
 
 namespace muster::arbiter {
 namespace {
@@ -61,7 +60,7 @@ class kubernetes_back_end final : public back_end {
     (annotations.is_object() ? annotations.get_object() : annotations.emplace_object())[record_annotation] = value;
     // The time also makes each write a change. Otherwise the server would keep the version for an equal value.
     const json::object spec{{"holderIdentity", holder_in(value)}, {"renewTime", micro_time_now()}};
-    const auto lease = json::serialize(json::object{
+    const auto lease = serialize_json(json::object{
         {"apiVersion", "coordination.k8s.io/v1"}, {"kind", "Lease"}, {"metadata", metadata}, {"spec", spec}});
     const auto response = send({"PUT", lease_path_, lease}, deadline);
     if (!response) return fail(response.error());
@@ -93,7 +92,7 @@ class kubernetes_back_end final : public back_end {
     if (!response.is_success() || uid.empty() || revision.empty()) return response.failure(explain(response));
     return stored_record{
         {revision + '-' + uid, response.text_at(fmt::format("/metadata/annotations/{}", record_annotation))},
-        json::serialize(response.at("/metadata"))};
+        serialize_json(response.at("/metadata"))};
   }
 
   [[nodiscard]] std::string explain(const json_response& response) const {

@@ -1,19 +1,16 @@
 #include "muster/base/log_line.hpp"
 
-#include <algorithm>
 #include <string_view>
+
+#include "muster/base/control_characters.hpp"
 
 namespace muster {
 namespace {
 
 constexpr std::size_t value_bytes_max = 4096;
 
-bool is_control(unsigned char c) { return c < 0x20U || c == 0x7fU; }
-
 bool needs_quotes(std::string_view value) {
-  return value.empty() || std::any_of(value.begin(), value.end(), [](char c) {
-           return c == ' ' || c == '"' || c == '=' || c == '\\' || is_control(static_cast<unsigned char>(c));
-         });
+  return value.empty() || value.find_first_of(" \"=\\") != std::string_view::npos || has_control_character(value);
 }
 
 void append_escaped(std::string& out, char c) {
@@ -23,12 +20,7 @@ void append_escaped(std::string& out, char c) {
     case '\n': out += "\\n"; return;
     case '\r': out += "\\r"; return;
     case '\t': out += "\\t"; return;
-    default: break;
-  }
-  if (is_control(static_cast<unsigned char>(c))) {
-    out += fmt::format("\\x{:02x}", static_cast<unsigned>(static_cast<unsigned char>(c)));
-  } else {
-    out += c;
+    default: out += c;
   }
 }
 
@@ -46,8 +38,9 @@ void append_value(std::string& out, std::string_view value) {
     out += text;
     return;
   }
-  out += '"';
-  for (const char c : text) append_escaped(out, c);
+  std::string escaped;
+  for (const char c : text) append_escaped(escaped, c);
+  out.append("\"").append(printable(escaped));
   if (is_long) out += fmt::format("… ({} bytes)", value.size());
   out += '"';
 }

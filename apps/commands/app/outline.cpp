@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include <boost/json/serialize.hpp>
-
 #include "muster/base/format.hpp"
+#include "muster/base/json_output.hpp"
 
 namespace muster::apps::app {
 namespace {
@@ -14,11 +13,10 @@ namespace json = boost::json;
 
 /// Quotes a string only if it is empty, begins or ends with a space, or contains a control character.
 std::string value_text(const json::value& value) {
-  if (!value.is_string()) return json::serialize(value);
+  if (!value.is_string()) return serialize_json(value);
   const std::string_view text = value.get_string();
-  const bool is_plain = !text.empty() && !text.starts_with(' ') && !text.ends_with(' ') &&
-                        std::ranges::none_of(text, [](char byte) { return static_cast<unsigned char>(byte) < ' '; });
-  return is_plain ? std::string{text} : json::serialize(value);
+  const bool is_plain = !text.empty() && !text.starts_with(' ') && !text.ends_with(' ') && !has_control_character(text);
+  return is_plain ? std::string{text} : serialize_json(value);
 }
 
 bool is_empty(const json::value& value) {

@@ -1,8 +1,7 @@
 #include "apps/commands/app/report.hpp"
 
-#include <boost/json/serialize.hpp>
-
 #include "apps/subcommands.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps::app {
@@ -30,7 +29,7 @@ int report::finish() {
   if (writes_json_) {
     const boost::json::object document{
         {"applications", std::move(applications_)}, {"warnings", warnings_}, {"errors", errors_}};
-    fmt::print("{}\n", boost::json::serialize(document));
+    fmt::print("{}\n", serialize_json(document));
   }
   return has_errors() ? 1 : 0;
 }

@@ -2,13 +2,13 @@
 #include <cstdio>
 
 #include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "apps/commands/events/events_command_line.hpp"
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/common/configuration.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/base/log_line.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/audit_log.hpp"
@@ -38,7 +38,7 @@ std::string to_event_line(const boost::json::value& record) {
   for (const auto& member : record.get_object()) {
     if (member.key() == "time" || member.key() == "event") continue;
     const auto* text = member.value().if_string();
-    log_event.with(member.key(), text != nullptr ? std::string{*text} : boost::json::serialize(member.value()));
+    log_event.with(member.key(), text != nullptr ? std::string{*text} : serialize_json(member.value()));
   }
   return fmt::format("time={} {}", text_member(record, "time"), to_log_line(log_event));
 }
@@ -50,7 +50,9 @@ void print_stored_event(const std::string& json_line, const config::events_comma
   if (time.empty()) {
     return print_warning(events_program, "skipped a damaged line; a crash or a full disk can leave such a line");
   }
-  if (time >= options.since_time) fmt::print("{}\n", options.writes_json ? json_line : to_event_line(record));
+  if (time >= options.since_time) {
+    fmt::print("{}\n", options.writes_json ? escape_controls_in_json(json_line) : to_event_line(record));
+}
 }
 
 int print_remote_events(const config::events_command_line& options) {
@@ -64,7 +66,7 @@ int print_remote_events(const config::events_command_line& options) {
     if (!page) return fail_events_command(page.error().message, /*exit_code=*/1);
     if (page->at("gap").as_bool()) print_warning(events_program, gap_warning);
     for (const auto& record : page->at("events").as_array()) {
-      print_stored_event(boost::json::serialize(record), options);
+      print_stored_event(serialize_json(record), options);
     }
     cursor = operate::field(*page, "cursor");
     if (page->at("at_end").as_bool() && !(options.follows && operate::pause_while_read(follow_interval))) return 0;

@@ -1,9 +1,9 @@
 #include "apps/commands/operate/api_client.hpp"
 
 #include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "muster/base/base64.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 
 namespace muster::apps::operate {
@@ -71,7 +71,7 @@ std::string field(const json::value& object, std::string_view name) {
   const auto* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
   if (member == nullptr || member->is_null()) return {};
   if (member->is_double()) return fmt::format("{:.2f}", member->get_double());
-  return member->is_string() ? std::string{member->get_string()} : json::serialize(*member);
+  return member->is_string() ? std::string{member->get_string()} : serialize_json(*member);
 }
 
 }  // namespace muster::apps::operate

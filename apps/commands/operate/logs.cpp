@@ -3,11 +3,10 @@
 #include <algorithm>
 #include <list>
 
-#include <boost/json/serialize.hpp>
-
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/json_output.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -50,7 +49,7 @@ class log_follower {
   void print_line() {
     const auto text = std::exchange(partial_line_, {});
     if (line_.writes_json) {
-      return fmt::print("{}\n", json::serialize(json::object{{"server", server_}, {"file", file_}, {"line", text}}));
+      return fmt::print("{}\n", serialize_json(json::object{{"server", server_}, {"file", file_}, {"line", text}}));
     }
     fmt::print("{}{}\n", names_server_ ? painted(server_, colour::bold) + " | " : "",
                is_terminal() ? printable(text) : text);

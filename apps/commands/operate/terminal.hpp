@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/base/control_characters.hpp"
+
 /// Output for people. Text from the grid goes through `printable`, so that it cannot steer the terminal.
 namespace muster::apps::operate {
 
@@ -18,8 +20,6 @@ struct table_cell {
 using table = std::vector<std::vector<table_cell>>;
 
 [[nodiscard]] bool is_terminal();
-/// Escapes control characters other than the tab.
-[[nodiscard]] std::string printable(std::string_view text);
 /// Has colour only on a terminal, and without NO_COLOR.
 [[nodiscard]] std::string painted(std::string_view text, colour wanted);
 /// Aligns the columns. An empty cell shows a dash.

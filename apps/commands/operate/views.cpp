@@ -7,8 +7,8 @@
 
 #include <fmt/ranges.h>
 
-#include <boost/json/serialize.hpp>
 #include "apps/commands/operate/terminal.hpp"
+#include "muster/base/json_output.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -155,6 +155,6 @@ std::string detail_view(const json::value& item, const std::string& indent) {
   return out;
 }
 
-std::string json_line(const json::value& value) { return json::serialize(value) + '\n'; }
+std::string json_line(const json::value& value) { return serialize_json(value) + '\n'; }
 
 }  // namespace muster::apps::operate

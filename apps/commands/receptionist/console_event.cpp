@@ -5,8 +5,9 @@
 
 #include <fmt/format.h>
 #include <boost/json/array.hpp>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+
+#include "muster/base/json_output.hpp"
 
 namespace muster::apps {
 namespace {
@@ -21,9 +22,9 @@ std::string_view view(const json::string& text) { return {text.data(), text.size
 
 /// Quotes the text if it is empty or contains a special character, such as a space, `=` or a bracket.
 std::string field_text(std::string_view text) {
-  const bool is_plain = !text.empty() && text.find_first_of(" \t\n\r\"\\=[](),") == std::string_view::npos &&
-                        text.find_first_of(std::string_view{"\0\x1b\x7f", 3}) == std::string_view::npos;
-  return is_plain ? std::string{text} : json::serialize(json::value(json::string_view{text.data(), text.size()}));
+  const bool is_plain =
+      !text.empty() && text.find_first_of(" \"\\=[](),") == std::string_view::npos && !has_control_character(text);
+  return is_plain ? std::string{text} : serialize_json(json::value(json::string_view{text.data(), text.size()}));
 }
 
 std::string field_text(const json::value& value);
@@ -59,7 +60,7 @@ std::string field_text(const json::value& value) {
   if (value.is_string()) return field_text(view(value.get_string()));
   if (value.is_object()) return field_text(value.get_object());
   if (value.is_array()) return field_text(value.get_array());
-  return json::serialize(value);
+  return serialize_json(value);
 }
 
 std::string_view colour_of(const console_event& entry) {
@@ -101,7 +102,7 @@ std::string to_json_line(const console_event& entry, instant now) {
   line["event"] = json::string_view{entry.name.data(), entry.name.size()};
   for (const auto& [key, value] : entry.fields) line[key] = value;
   line["t_us"] = microseconds(now.time_since_epoch());
-  return json::serialize(line);
+  return serialize_json(line);
 }
 
 std::string to_text_line(const console_event& entry, instant now, const text_style& style) {

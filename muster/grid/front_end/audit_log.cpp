@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include <boost/json/serialize.hpp>
-
+#include "muster/base/json_output.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
@@ -26,7 +25,7 @@ void append_member(std::string& line, std::string_view name, std::string_view te
   if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; })) {
     line.append("\"").append(text).append("\"");
   } else {
-    line += boost::json::serialize(api::to_json_text(text));
+    line += serialize_json(api::to_json_text(text));
   }
 }
 

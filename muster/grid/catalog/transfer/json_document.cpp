@@ -5,7 +5,8 @@
 #include <vector>
 
 #include <boost/json/parser.hpp>
-#include <boost/json/serialize.hpp>
+
+#include "muster/base/json_output.hpp"
 
 namespace muster::transfer {
 namespace {
@@ -41,8 +42,8 @@ void append_indented(std::string& out, const boost::json::value& value, const st
   const std::string inner_indent = indent + "  ";
   if (const auto* object = value.if_object(); object != nullptr && !object->empty()) {
     for (const auto& member : *object) {
-      out += fmt::format("{}\n{}{}: ", &member == object->begin() ? '{' : ',', inner_indent,
-                         boost::json::serialize(member.key()));
+      out +=
+          fmt::format("{}\n{}{}: ", &member == object->begin() ? '{' : ',', inner_indent, serialize_json(member.key()));
       append_indented(out, member.value(), inner_indent);
     }
     out += fmt::format("\n{}}}", indent);
@@ -50,14 +51,14 @@ void append_indented(std::string& out, const boost::json::value& value, const st
     for (const auto& element : *list) {
       out += fmt::format("{}\n{}", &element == list->begin() ? '[' : ',', inner_indent);
       if (is_flat_object(element)) {
-        out += boost::json::serialize(element);
+        out += serialize_json(element);
       } else {
         append_indented(out, element, inner_indent);
       }
     }
     out += fmt::format("\n{}]", indent);
   } else {
-    out += boost::json::serialize(value);
+    out += serialize_json(value);
   }
 }
 

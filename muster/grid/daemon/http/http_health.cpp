@@ -1,8 +1,8 @@
 #include "muster/grid/daemon/http/http_health.hpp"
 
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 
+#include "muster/base/json_output.hpp"
 #include "muster/base/utf8.hpp"
 
 namespace muster::os {
@@ -28,7 +28,7 @@ http_response to_http(const health& replica) {
       {"trouble", text_or_null(replica.trouble)},
       {"problems", replica.problems},
   };
-  return {replica.is_serving ? 200U : 503U, "application/json", boost::json::serialize(body) + "\n"};
+  return {replica.is_serving ? 200U : 503U, "application/json", serialize_json(body) + "\n"};
 }
 
 }  // namespace muster::os

@@ -1,7 +1,6 @@
 #include "muster/grid/front_end/api/call.hpp"
 
-#include <boost/json/serialize.hpp>
-
+#include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::api {
@@ -36,11 +35,11 @@ result<bool> flag_of(const parsed_target& target, std::string_view key) {
   return fail(errc::invalid_argument, "the parameter '{}' must be true or false", key);
 }
 
-void call::answer(const json::value& content) const { done({.body = json::serialize(content)}); }
+void call::answer(const json::value& content) const { done({.body = serialize_json(content)}); }
 
 response to_response(const error& cause, unsigned status) {
   return {status != 0 ? status : status_of(cause.code),
-          json::serialize(json::object{{"error", text(cause.message)}, {"code", to_string(cause.code)}})};
+          serialize_json(json::object{{"error", text(cause.message)}, {"code", to_string(cause.code)}})};
 }
 
 void call::refuse(const error& cause) const { done(to_response(cause)); }

@@ -1,8 +1,8 @@
 // The routes that edit registered instances.
 
-#include <boost/json/serialize.hpp>
 #include <chrono>
 #include <utility>
+#include "muster/base/json_output.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/front_end/api/call.hpp"
@@ -119,7 +119,7 @@ result<instance_request> instance_request_of(const std::string& name, const pars
 
 void carry_out(instance_request wanted, const instance_editor& edit, const responder& done) {
   if (wanted.edits.empty()) {
-    return done({.body = json::serialize(json::object{{"id", text(wanted.id)}, {"outcome", wanted.outcome}})});
+    return done({.body = serialize_json(json::object{{"id", text(wanted.id)}, {"outcome", wanted.outcome}})});
   }
   const auto first = std::move(wanted.edits.front());
   wanted.edits.erase(wanted.edits.begin());

@@ -2,8 +2,7 @@
 
 #include <set>
 
-#include <boost/json/serialize.hpp>
-
+#include "muster/base/json_output.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
@@ -15,7 +14,7 @@ constexpr duration refresh_interval = std::chrono::milliseconds{100};
 constexpr duration heartbeat_interval = std::chrono::seconds{3};
 
 live_feed::event_text make_event(std::string_view name, const json::object& content) {
-  return std::make_shared<const std::string>(fmt::format("event: {}\ndata: {}\n\n", name, json::serialize(content)));
+  return std::make_shared<const std::string>(fmt::format("event: {}\ndata: {}\n\n", name, serialize_json(content)));
 }
 
 /// Changes one collection of the picture, and records the differences.

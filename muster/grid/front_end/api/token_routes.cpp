@@ -1,9 +1,9 @@
 // The routes about the caller, and about the tokens in the database.
 
 #include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "muster/base/ascii.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
 namespace muster::api {
@@ -47,6 +47,7 @@ void get_caller(const call& asked) {
                             {"master", text_or_null(asked.state->master_name)},
                             {"master_version", text_or_null(master != nullptr ? master->condition.version : "")},
                             {"version", MUSTER_VERSION},
+                            {"requires_roles", replica.settings.requires_roles},
                             {"locator", text_or_null(locator_text_of(*asked.state))},
                             {"token_file", text_or_null(is_local ? replica.first_token_file : "")},
                             {"ca_file", text_or_null(is_local ? replica.authority_file : "")}});
@@ -56,7 +57,7 @@ response with_token_file(response refusal, const backend& replica, const credent
   if (!sender.is_local || !sender.authorization.empty() || replica.first_token_file.empty()) return refusal;
   auto body = json::parse(refusal.body).as_object();
   body["token_file"] = text(replica.first_token_file);
-  return {refusal.status, json::serialize(body)};
+  return {refusal.status, serialize_json(body)};
 }
 
 void list_tokens(const call& asked) {

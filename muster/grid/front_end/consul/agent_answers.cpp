@@ -1,11 +1,11 @@
 // The reads below /v1/agent/, which are about the agent or replica that answers.
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <functional>
 #include <map>
 #include <utility>
+#include "muster/base/json_output.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/consul/answers.hpp"
 #include "muster/grid/front_end/consul/entries.hpp"
@@ -98,7 +98,7 @@ class local_health {
   [[nodiscard]] written finish(const json::value& content) const {
     const auto status = status_of(worst_);
     const unsigned code = status == "passing" ? 200 : status == "warning" ? 429 : 503;
-    return {in_.wanted.wants_text ? std::string{status} : json::serialize(content),
+    return {in_.wanted.wants_text ? std::string{status} : serialize_json(content),
             code,
             {"X-Consul-Reason", std::string{status}}};
   }
@@ -128,7 +128,7 @@ result<written> agent_self(const reading& in) {
                                    {"Revision", "muster"}};
   // Muster measures no distances, so each node is at the origin.
   const json::object coordinate{{"Vec", json::array(8, 0)}, {"Error", 0}, {"Adjustment", 0}, {"Height", 0}};
-  return written{json::serialize(
+  return written{serialize_json(
       json::object{{"Config", configuration},
                    {"DebugConfig", json::object{{"Datacenter", in.self.datacenter}, {"NodeName", host.name}}},
                    {"Coord", coordinate},
@@ -166,9 +166,9 @@ result<written> agent_service(const reading& in) {
   const auto* stored = in.state.local.instances.get(in.wanted.name);
   if (stored == nullptr) return no_such_instance(in);
   auto service = service_json(*stored->content);
-  const auto hash = fmt::format("{:016x}", std::hash<std::string>{}(json::serialize(service)));
+  const auto hash = fmt::format("{:016x}", std::hash<std::string>{}(serialize_json(service)));
   service["ContentHash"] = hash;
-  return written{.body = json::serialize(service), .header = {"X-Consul-ContentHash", hash}};
+  return written{.body = serialize_json(service), .header = {"X-Consul-ContentHash", hash}};
 }
 
 result<written> agent_checks(const reading& in) {

@@ -1,13 +1,13 @@
 #include "muster/grid/front_end/consul/answers.hpp"
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 #include "muster/base/ascii.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/grid/front_end/consul/entries.hpp"
 
 namespace muster::consul {
@@ -127,7 +127,7 @@ result<written> node_text(const reading& in, bool is_list) {
     is_list ? out.add(service_json(*one->record)) : out.add(id, service_json(*one->record));
   }
   return out.finish().map([&](const written& listed) {
-    return written{fmt::format(R"({{"Node":{},"Services":{}}})", json::serialize(node_json(in, {host, in.wanted.name})),
+    return written{fmt::format(R"({{"Node":{},"Services":{}}})", serialize_json(node_json(in, {host, in.wanted.name})),
                                listed.body)};
   });
 }
@@ -203,11 +203,9 @@ result<written> health_state(const reading& in) {
   return checks_text(in, hosts_of(in), of_node(in), in.wanted.name);
 }
 
-result<written> status_leader(const reading& in) {
-  return written{json::serialize(json::string_view{in.state.leader})};
-}
+result<written> status_leader(const reading& in) { return written{serialize_json(json::string_view{in.state.leader})}; }
 
-result<written> status_peers(const reading& in) { return written{json::serialize(json::value_from(in.state.peers))}; }
+result<written> status_peers(const reading& in) { return written{serialize_json(json::value_from(in.state.peers))}; }
 
 result<written> no_instances(const reading& /*in*/) { return written{"[]"}; }
 

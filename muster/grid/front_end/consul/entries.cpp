@@ -1,8 +1,8 @@
 #include "muster/grid/front_end/consul/entries.hpp"
 
-#include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <utility>
+#include "muster/base/json_output.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 
 namespace muster::consul {
@@ -15,7 +15,7 @@ bool item_writer::admits(const json::value& item) {
 }
 
 void item_writer::add(const json::value& item) {
-  if (admits(item)) next().append(json::serialize(item));
+  if (admits(item)) next().append(serialize_json(item));
 }
 
 void item_writer::add(std::string_view key, const json::value& item) {
@@ -23,7 +23,7 @@ void item_writer::add(std::string_view key, const json::value& item) {
 }
 
 void item_writer::add_unfiltered(std::string_view key, const json::value& item) {
-  next().append(json::serialize(json::string_view{key})).append(":").append(json::serialize(item));
+  next().append(serialize_json(json::string_view{key})).append(":").append(serialize_json(item));
 }
 
 result<written> item_writer::finish() {

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include <boost/json/serialize.hpp>
+
+#include "muster/base/control_characters.hpp"
+
+namespace muster {
+
+/// Use it in place of `boost::json::serialize`: the result has no control character. The caller links Boost.JSON.
+template <typename Value>
+[[nodiscard]] std::string serialize_json(const Value& value) {
+  return escape_controls_in_json(boost::json::serialize(value));  // tidy: allow, because all others come here
+}
+
+}  // namespace muster
