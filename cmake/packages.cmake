@@ -19,7 +19,7 @@ install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/b
 install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT runtime)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 # The manual lies as in the sources, so that its links hold. Releases have installed openapi.yaml beside it.
-install(FILES README.md CHANGELOG.md docs/reference/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+install(FILES README.md CHANGELOG.md SECURITY.md docs/reference/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime PATTERN Doxyfile EXCLUDE)
 install(FILES packaging/muster-agent.service packaging/muster-registry@.service packaging/muster-node@.service
               packaging/muster-cleanup@.service

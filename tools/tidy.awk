@@ -206,6 +206,10 @@ code ~ /Ice::(Communicator|CommunicatorPtr|ObjectAdapter|ObjectAdapterPtr|Connec
     report(FNR, "communicators, connections and dispatch stay in muster/ice.")
 }
 
+code ~ /json::serialize\(/ && !is_test && FILENAME ~ /^(muster|apps)\// {
+    report(FNR, "use serialize_json, which leaves no control character.")
+}
+
 code ~ /(^|[^A-Za-z0-9_])(std::)?(cout|cerr|printf|fprintf)[^A-Za-z0-9_]/ && !is_test && folder != "sim" && !(folder in system_folders) {
     report(FNR, "a library does not print: give the caller an error or an event.")
 }

@@ -20,6 +20,7 @@ class agent_client {
     std::string locator;
     std::string authority_file;
     bool is_admin{false};
+    bool requires_roles{false};
     bool takes_changes{false};  ///< the replica and its master have the route `/api/v1/changes`
   };
 

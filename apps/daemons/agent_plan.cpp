@@ -138,13 +138,15 @@ bool leaves_loopback(const std::string& name, const std::string& value, const co
   });
 }
 
-result<void> plan_name(config::agent_options& options) {
+result<void> plan_identity(agent_plan& plan) {
+  auto& options = plan.options;
   if (options.tls.empty()) {
     if (options.name.empty()) options.name = os::host_name();
     return {};
   }
   const auto certified = os::read_identity(std::filesystem::path{options.tls} / os::certificate_file);
   if (!certified) return fail(errc::invalid_argument, "--tls: {}", certified.error().message);
+  plan.may_run_programs = certified->may_run_programs;
   if (options.name.empty()) options.name = certified->name;
   if (options.name != certified->name) {
     return fail(errc::invalid_argument, "--name {}: the certificate in '{}' was made for '{}'", options.name,
@@ -209,7 +211,7 @@ result<agent_plan> plan_agent(const config::agent_command_line& line) {
   options.is_server |= options.is_dev;
   options.runs_programs |= options.is_dev;
   plan.starts_as_master = options.etcd.empty() && (options.join.empty() || line.start.force || line.start.read_only);
-  if (auto planned = plan_addresses(plan).and_then([&] { return plan_name(options); }); !planned) {
+  if (auto planned = plan_addresses(plan).and_then([&] { return plan_identity(plan); }); !planned) {
     return fail(planned.error());
   }
   if (options.data.empty() && !options.is_dev) {
@@ -263,7 +265,8 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
       {"IceGrid.Node.Data", options.data + "/node"},
       {"IceGrid.Node.Output", options.data + "/output"},
       {"Muster.Node.OutputSizeMax", "10"},
-      {"Muster.Node.RunsPrograms", options.runs_programs && !plan.trusts_network() ? "1" : "0"},
+      {"Muster.Node.RunsPrograms",
+       options.runs_programs && plan.may_run_programs && !plan.trusts_network() ? "1" : "0"},
       {"Muster.Node.StartsWithoutReplica", "1"},
       {"Muster.Node.Locator.Endpoint",
        catalog::authority_of(is_on_loopback(options.client) ? options.client : "127.0.0.1", local_locator_port)},
@@ -322,6 +325,9 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
         "So this grid takes no deployments, and this agent runs no programs.\n";
   } else if (plan.options.tls.empty()) {
     out += "\nWithout --tls, any user of this machine can pose as a replica or an agent.\n";
+  }
+  if (plan.options.runs_programs && !plan.may_run_programs) {
+    out += "\nThis agent runs no programs, because its certificate was made with --no-programs.\n";
   }
   if (settings.default_user == "root") out += "Deployed programs run as root.\n";
   out += "\nTry:\n";

@@ -23,6 +23,7 @@ struct agent_plan {
   config::agent_options options{};  ///< `name`, `bind` and `client` are set, and paths are absolute
   std::vector<server_address> servers{};
   bool is_beyond_loopback{false};
+  bool may_run_programs{true};  ///< by its certificate
   bool starts_as_master{false};
 
   /// Anybody on the network could then pose as a replica, and have programs run.

@@ -1,12 +1,12 @@
 #include "apps/daemons/agent_process.hpp"
 
-#include <boost/json/serialize.hpp>
 #include <chrono>
 #include <filesystem>
 #include <utility>
 
 #include "apps/daemons/console_pages.hpp"
 #include "muster/arbiter/connect.hpp"
+#include "muster/base/json_output.hpp"
 
 namespace muster::apps {
 namespace {
@@ -70,7 +70,7 @@ result<void> agent_process::open(const config::property_map& properties, const I
     return fail(started.error().code, "Muster.Agent.Https.Endpoint: {}", started.error().message);
   }
   if (const auto& wanted = settings_.services.dns; !wanted.host.empty()) {
-    auto dns = resolver_.listen(wanted, &inherited_);
+    auto dns = resolver_.listen(wanted, os::full_port_log{"Muster.Agent.Dns.Endpoint", &log_}, &inherited_);
     if (!dns) return fail(dns.error().code, "Muster.Agent.Dns.Endpoint: {}", dns.error().message);
     dns_ = *std::move(dns);
   }
@@ -109,8 +109,13 @@ result<std::unique_ptr<os::http_server>> agent_process::start_http(const config:
     if (!driver_.current()->picture.knows_master) answer.status = 503;
     return answer;
   });
+  const auto* property = wanted.uses_tls ? "Muster.Agent.Https.Endpoint" : "Muster.Agent.Http.Endpoint";
   return os::http_server::start(
-      {.host = wanted.host, .port = wanted.port, .certificate = certificate, .inherited = &inherited_},
+      {.host = wanted.host,
+       .port = wanted.port,
+       .certificate = certificate,
+       .inherited = &inherited_,
+       .log = os::full_port_log{property, &log_}},
       std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) { door_.take(exchange, uses_tls); });
 }
 
@@ -134,7 +139,7 @@ os::http_response agent_process::metrics_page() const {
 
 os::http_response agent_process::health() const {
   const boost::json::object out{{"node", name_}, {"stale", !driver_.current()->has_source}};
-  return {200, "application/json", boost::json::serialize(out) + '\n'};
+  return {200, "application/json", serialize_json(out) + '\n'};
 }
 
 }  // namespace muster::apps

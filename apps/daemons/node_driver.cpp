@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "muster/config/endpoint_text.hpp"
+#include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/node/processes/machine.hpp"
 #include "muster/grid/registry/probes/check_warnings.hpp"
+#include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
 
@@ -72,6 +74,9 @@ result<void> node_driver::recall() {
   if (!found) return fail(found.error());
   found_ = *std::move(found);
   for (const auto& entry : found_.events) log_.write(entry);
+  const auto revoked = files.revocations_file().load(log_);
+  if (!revoked) return fail(revoked.error());
+  found_.revoked = trust::decode_revocations(revoked->content);
   if (found_.grid) {
     view_ = std::make_shared<const grid_node::grid_view>(
         grid_node::grid_view{.database = found_.grid->database, .known_replicas = found_.grid->replicas.size()});
@@ -110,7 +115,8 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .grid = found_.grid,
           .locator_addresses = locator_addresses_of(settings_),
           .starts_without_replica = settings_.starts_without_replica && settings_.runs_programs,
-          .stored_plans = found_.plans};
+          .stored_plans = found_.plans,
+          .revoked = gate_ ? std::optional{found_.revoked} : std::nullopt};
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
@@ -120,6 +126,9 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   const auto endpoints = config::parse_endpoints(settings_.endpoints);
   const bool requires_tls =
       endpoints && !endpoints->empty() && std::ranges::all_of(*endpoints, &config::endpoint_text::is_encrypted);
+  if (ice::requires_roles(*communicator)) {
+    gate_.emplace(ice::install_revocation_gate(communicator, log_)).set(found_.revoked);
+  }
   links_.emplace(
       communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
       ice::replica_connector::handlers{input_callback(&node::handle_connected), input_callback(&node::handle_message),
@@ -146,6 +155,7 @@ void node_driver::apply_effects() {
   if (auto view = core_->view(); view != *view_.load()) {
     view_ = std::make_shared<const grid_node::grid_view>(std::move(view));
   }
+  if (effects.revoked) gate_->set(*effects.revoked);
   for (const auto& entry : effects.events) log_.write(entry);
   for (auto& record : effects.records) host_->store(std::move(record));
   for (auto& action : effects.actions) perform(std::move(action));

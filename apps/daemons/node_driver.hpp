@@ -10,6 +10,7 @@
 
 #include "apps/daemons/daemon.hpp"
 #include "apps/daemons/inspector.hpp"
+#include "muster/grid/daemon/revocation_gate.hpp"
 #include "muster/grid/daemon/settings/node_settings.hpp"
 #include "muster/grid/ice/nodes/replica_connector.hpp"
 #include "muster/grid/ice/nodes/replica_search.hpp"
@@ -48,6 +49,8 @@ class node_driver {
   void share_with_agent(agent_inputs inputs) { agent_ = std::move(inputs); }
   /// As `open` has found them.
   [[nodiscard]] bool was_drained() const { return host_->files().was_drained; }
+  /// Likewise.
+  [[nodiscard]] const trust::revocations& stored_revocations() const { return found_.revoked; }
   /// The machine's picture of its grid. Never null. Any thread may call it.
   [[nodiscard]] std::shared_ptr<const grid_node::grid_view> view() const { return view_.load(); }
   [[nodiscard]] uuid database() const { return view()->database; }
@@ -113,6 +116,7 @@ class node_driver {
   std::optional<grid_node::node> core_;
   /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
   std::vector<task> early_inputs_;
+  std::optional<os::revocation_gate> gate_;  ///< only where the grid has roles
   std::optional<ice::replica_connector> links_;
   std::optional<ice::replica_search> search_;
   std::optional<ice::server_calls> calls_;

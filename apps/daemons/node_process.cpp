@@ -37,14 +37,15 @@ constexpr std::chrono::seconds replica_retry_delay{30};
 result<void> check_stored_data(const config::node_settings& settings) {
   std::vector<std::filesystem::path> files;
   for (const char* name : {"grid", "plans", "address", "locator-port", "locator-answers", "locator-objects",
-                           "services/grid", "services/knowledge"}) {
+                           "revocations", "services/grid", "services/knowledge"}) {
     files.push_back(std::filesystem::path{settings.data_directory} / "muster" / name);
   }
   if (settings.registry) {
     const std::filesystem::path directory = settings.registry->database.path;
     const auto database = os::measure_database(directory);
     if (!database && database.error().code != errc::not_found) return fail(database.error());
-    files.insert(files.end(), {directory / "agents", directory / "icegrid-import"});
+    files.insert(files.end(), {directory / "agents", directory / "icegrid-import", directory / "machines",
+                               directory / "revocations"});
   }
   for (const auto& file : files) {
     const auto found = os::state_file{file}.read();
@@ -179,7 +180,7 @@ result<void> node_process::open_registry() {
   }
   auto opened = check_replica_disk().and_then([this] {
     registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
-    registry_->on_other_database(driver_.grid_changer());
+    registry_->set_own_node({driver_.grid_changer(), driver_.stored_revocations()});
     return registry_->open([this] { lifetime_.reach(registry_ready_); });
   });
   const bool has_programs_to_run = settings_.agent && !driver_.database().is_none();

@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <map>
 #include <memory>
@@ -13,6 +12,7 @@
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
 #include "muster/os/file.hpp"
 
@@ -50,6 +50,11 @@ std::vector<listener> listeners_of(const config::node_settings& settings, const 
   return out;
 }
 
+bool is_port_of_parent(std::uint16_t port) {
+  const auto told = os::own_program::ports_of_parent();
+  return told ? told->contains(port) : os::listens_on(::getppid(), port);
+}
+
 result<void> check_listener(const listener& wanted) {
   const auto refuse = [&](const std::string& reason) {
     return fail(errc::unavailable, "{}: {}:{} cannot be opened ({})", wanted.property, wanted.host, wanted.port,
@@ -70,7 +75,7 @@ result<void> check_listener(const listener& wanted) {
     if (::bind(datagrams.get(), found->ai_addr, found->ai_addrlen) == 0) return {};
   }
   const int cause = errno;
-  if (cause == EADDRINUSE && os::find_listening_process(std::array{::getppid()}, {wanted.port})) return {};
+  if (cause == EADDRINUSE && is_port_of_parent(wanted.port)) return {};
   return refuse(os::system_message(cause));
 }
 

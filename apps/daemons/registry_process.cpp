@@ -21,6 +21,7 @@
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/ice/plugins/filter_threads.hpp"
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
+#include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -169,7 +170,9 @@ result<std::string> replica_storage::save(const replication::save_tail& tail) {
 
 // --- The core ---
 
-result<void> replica_core::open(std::function<void()> on_ready, std::function<void(uuid)> on_other_database) {
+result<void> replica_core::open(std::function<void()> on_ready, const own_node& node) {
+  auto trusted = open_trust(node);
+  if (!trusted) return fail(std::move(trusted).error());
   peers_ = ice::replica_transport::make(setup_.communicator,
                                         {.instance_name = settings_.instance_name,
                                          .replica_name = settings_.replica_name,
@@ -222,7 +225,8 @@ result<void> replica_core::open(std::function<void()> on_ready, std::function<vo
                                           .on_services_changed = [this] { announce_services(); },
                                           .arbiter = arbiter(),
                                           .roster = open_roster_file(storage_.directory, log_),
-                                          .on_other_database = std::move(on_other_database)},
+                                          .trust = *std::move(trusted),
+                                          .on_other_database = node.on_other_database},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());
   service_ = std::move(*service);
@@ -240,6 +244,18 @@ registry::audit_sink replica_core::make_audit_sink() {
   os::event_file_writer files{storage_.directory.path(), bytes_max};
   return std::bind_front(&audit::audit_log::append,
                          std::make_shared<audit::audit_log>(std::move(files), log_, setup_.metrics));
+}
+
+result<registry::trust_ports> replica_core::open_trust(const own_node& node) {
+  auto machines = open_kept_file(storage_.directory, "machines", log_);
+  auto revocations = open_kept_file(storage_.directory, "revocations", log_);
+  // A replica that started without these would trust whom it must not.
+  if (!machines || !revocations) return fail(machines ? revocations.error() : machines.error());
+  registry::trust_ports out{*std::move(machines), *std::move(revocations), node.revoked};
+  if (settings_.requires_roles) {
+    out.enforce = std::bind_front(&os::revocation_gate::set, ice::install_revocation_gate(setup_.communicator, log_));
+  }
+  return out;
 }
 
 void replica_core::open_administration() {
@@ -287,7 +303,7 @@ result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
   };
   dns_door_.emplace(settings_.services,
                     dns::dns_door::ports{view_for, std::bind_front(&registry::service::start_service, service_.get())});
-  return dns_door_->listen(settings_.services.dns);
+  return dns_door_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
 }
 
 void replica_core::start() {
@@ -363,8 +379,11 @@ result<void> replica_front_ends::open_http(os::http_routes pages) {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded");
   }
   auto server =
-      os::http_server::start({.host = http->host, .port = http->port, .certificate = certificate}, std::move(pages),
-                             std::bind_front(&front_end::http_door::take, &core_.http_door()));
+      os::http_server::start({.host = http->host,
+                              .port = http->port,
+                              .certificate = certificate,
+                              .log = os::full_port_log{"Muster.Registry.Http.Endpoint", &setup_.log}},
+                             std::move(pages), std::bind_front(&front_end::http_door::take, &core_.http_door()));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   if (!https_files_) return {};
@@ -404,7 +423,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto applied = setup_.apply(); !applied) return applied;
   if (auto opened = open_storage(); !opened) return opened;
   auto& core = core_.emplace(setup_, *storage_);
-  if (auto opened = core.open(std::move(on_ready), on_other_database_); !opened) return opened;
+  if (auto opened = core.open(std::move(on_ready), node_); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
   const auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
   auto import = ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service());

@@ -84,6 +84,12 @@ struct replica_storage final : registry::diverged_tail_files {
   std::unique_ptr<os::lmdb_store> store;
 };
 
+/// The node that runs in the same process as a replica, if there is one.
+struct own_node {
+  std::function<void(uuid)> on_other_database{[](uuid) {}};  ///< see `registry::service::ports`
+  trust::revocations revoked{};
+};
+
 /// The replica's service with its strands, its Ice adapters, and the doors that its strand wakes. They call each other
 /// from several threads, so the destructor stops all threads before the first member ends.
 class replica_core {
@@ -92,7 +98,7 @@ class replica_core {
   /// Refuses clients, so that they switch to other replicas. Then it closes sessions and answers pending calls.
   ~replica_core();
 
-  [[nodiscard]] result<void> open(std::function<void()> on_ready, std::function<void(uuid)> on_other_database);
+  [[nodiscard]] result<void> open(std::function<void()> on_ready, const own_node& node);
   void start();
   /// From now on the gateway gets each new view of the services.
   void attach_gateway(gateway::view_sink sink);
@@ -108,6 +114,7 @@ class replica_core {
 
  private:
   [[nodiscard]] registry::audit_sink make_audit_sink();
+  [[nodiscard]] result<registry::trust_ports> open_trust(const own_node& node);
   void open_administration();
   [[nodiscard]] api::backend backend_on(executor& door) const;
   [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters);
@@ -174,8 +181,8 @@ class registry_process final : public daemon_process {
   /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
   [[nodiscard]] std::string locator() const;
 
-  /// Call it before `open`. See `registry::service::ports::on_other_database`.
-  void on_other_database(std::function<void(uuid)> handler) { on_other_database_ = std::move(handler); }
+  /// Call it before `open`.
+  void set_own_node(own_node node) { node_ = std::move(node); }
 
   /// Whether this replica is about to store the first token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
@@ -194,7 +201,7 @@ class registry_process final : public daemon_process {
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] os::health health() const;
 
-  std::function<void(uuid)> on_other_database_{[](uuid) {}};
+  own_node node_;
   replica_setup setup_;
   std::optional<replica_storage> storage_;
   std::optional<replica_core> core_;

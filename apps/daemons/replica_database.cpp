@@ -95,11 +95,17 @@ result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_dir
   return store;
 }
 
-registry::roster_file open_roster_file(const os::data_directory& directory, event_log& log) {
-  const os::state_file file{directory.path() / "agents"};
-  const auto found = file.load(log);
-  if (!found) return {.save = [cause = found.error()](const bytes&) -> result<void> { return fail(cause); }};
-  return {found->content, std::bind_front(&os::state_file::save, file)};
+result<registry::kept_file> open_kept_file(const os::data_directory& directory, const char* name, event_log& log) {
+  const os::state_file file{directory.path() / name};
+  return file.load(log).map([&](const envelope::opened& found) {
+    return registry::kept_file{found.content, std::bind_front(&os::state_file::save, file)};
+  });
+}
+
+registry::kept_file open_roster_file(const os::data_directory& directory, event_log& log) {
+  auto found = open_kept_file(directory, "agents", log);
+  if (found) return *std::move(found);
+  return {.save = [cause = found.error()](const bytes&) -> result<void> { return fail(cause); }};
 }
 
 }  // namespace muster::apps

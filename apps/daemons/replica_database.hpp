@@ -5,7 +5,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
-#include "muster/grid/registry/roster_keeper.hpp"
+#include "muster/grid/registry/kept_file.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
 
 namespace muster::apps {
@@ -19,6 +19,10 @@ namespace muster::apps {
 
 /// A file that cannot be read costs only the memory of missing agents, so it does not keep the replica from starting.
 /// The replica then leaves it alone, because the next start may be able to read it.
-[[nodiscard]] registry::roster_file open_roster_file(const os::data_directory& directory, event_log& log);
+[[nodiscard]] registry::kept_file open_roster_file(const os::data_directory& directory, event_log& log);
+
+/// Fails like `os::state_file::load`.
+[[nodiscard]] result<registry::kept_file> open_kept_file(const os::data_directory& directory, const char* name,
+                                                         event_log& log);
 
 }  // namespace muster::apps

@@ -131,6 +131,21 @@ paths:
       summary: Forget an agent that is missing
       x-right: admin
       responses: {"200": {$ref: "#/components/responses/Nodes"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/nodes/{name}/revoke:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: revokeNode
+      summary: End all certificates that were made for this name until now
+      x-right: admin
+      parameters:
+        - {name: until, in: query, description: "In place of now, in milliseconds since 1970", schema: {type: integer}}
+      responses: {"200": {$ref: "#/components/responses/Revocation"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/revocations:
+    get:
+      operationId: listRevocations
+      summary: The names whose certificates are revoked
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Revocations"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/nodes/{name}/drain:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
@@ -608,6 +623,12 @@ components:
     Status:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}
+    Revocation:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Revocation"}}}
+    Revocations:
+      description: A list, with only the required fields
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Revocation"}}}}
     Token:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Token"}}}
@@ -880,6 +901,7 @@ components:
         master: {type: [string, "null"]}
         version: {type: string, description: "Of this replica"}
         master_version: {type: [string, "null"]}
+        requires_roles: {type: boolean}
         locator: {type: [string, "null"], description: "The proxy for Ice.Default.Locator"}
         token_file: {type: [string, "null"], description: "For callers on loopback, Muster.Registry.FirstTokenFile"}
         ca_file: {type: [string, "null"], description: "For callers on loopback, IceSSL.CAs"}
@@ -899,6 +921,28 @@ components:
       required: [replaced]
       properties:
         replaced: {type: [string, "null"], description: The proxy that the change has replaced or removed}
+    Revocation:
+      type: object
+      required: [name, until, until_ms]
+      properties:
+        name: {type: string}
+        until: {type: string, format: date-time}
+        until_ms: {type: integer}
+        known: {type: boolean, description: "The replica has met a machine of this name"}
+        was_server: {type: boolean}
+        programs:
+          description: Those whose secrets the machine has had
+          type: array
+          items: {type: object, properties: {application: {type: string}, server: {type: string}}}
+        pending:
+          description: The replicas and nodes that have not stored it
+          type: array
+          items:
+            type: object
+            properties:
+              kind: {enum: [replica, node]}
+              name: {type: string}
+              reason: {enum: [unconfirmed, absent, too_old]}
     Token:
       type: object
       required: [name, right]

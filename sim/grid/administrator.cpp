@@ -22,6 +22,7 @@ std::string refusal_of(const registry::admin_result<void>& outcome) {
 database restored_from(database backup) {
   backup.content.meta = replication::mark_restored(backup.content.meta.value()).value();
   backup.roster.clear();
+  backup.machines.clear();
   backup.provenance = provenance::accident;
   return backup;
 }
@@ -117,6 +118,29 @@ void administrator::forget(machine& master, const machine& retired) {
       if (is_heard_by_all()) ledger_.forgotten.insert(name);
     });
   });
+}
+
+void administrator::revoke(machine& server, const std::string& name, std::optional<std::int64_t> until_ms) {
+  run_.say(server.name(), "** revokes {}", name);
+  const auto note_answer = [=, this, &server](const result<registry::revocation_report>& report) {
+    run_.say(server.name(), "** has revoked {}: {}", name, report ? "yes" : report.error().message);
+    if (!report) return;
+    const auto state = server.state();
+    const auto confirm = [&](std::string_view kind, const machine& one, trust::revocations& confirmed) {
+      const auto is_it = [&](const auto& pending) { return pending.kind == kind && pending.name == one.name(); };
+      // A daemon that has ended, or cannot write, may have been replaced or have lost the file since its word.
+      const bool is_steady =
+          one.has_daemon() && one.disk.state == disk_state::sound && run_.now() - one.launched_at() > seconds{20};
+      if (is_steady && one.name() != name && std::ranges::none_of(report->pending, is_it)) {
+        confirmed[name] = report->until_ms;
+      }
+    };
+    for (auto* one : state ? grid_.agents() : std::span<machine* const>{}) {
+      if (state->replicas->find(one->name()) != nullptr) confirm("replica", *one, one->disk.database.confirmed);
+      if (state->nodes.nodes.find(one->name()) != nullptr) confirm("node", *one, one->disk.node.confirmed);
+    }
+  };
+  server.replica()->service().trust().revoke(operator_on_duty, name, until_ms, note_answer);
 }
 
 void administrator::back_up(const machine& server) {
@@ -262,7 +286,10 @@ void administrator::import(machine& master, bool into_new_directory) {
     const auto imported = transfer::validate(transfer::to_registry_data(exported_, no_proxies), no_proxies).value();
     replication::testing::memory_store store;
     MUSTER_INVARIANT(store.commit(registry::import_commit(meta, imported, run_.random)).has_value(), "memory has room");
-    stored = {.content = store.live_copy, .programs = versions_in(exported_), .provenance = provenance::accident};
+    stored = {.content = store.live_copy,
+              .revocations = into_new_directory ? bytes{} : stored.revocations,
+              .programs = versions_in(exported_),
+              .provenance = provenance::accident};
     stored.term = meta_of(stored).history.terms.current();
     // With a new database, the grid goes on only when the slaves have been told to copy it.
     if (!into_new_directory) ledger_.mandates.at(master.index()) = mandate::force;
@@ -279,6 +306,8 @@ void administrator::leave_grid(machine& one) {
   stop(one);
   then([this, &one] {
     one.disk.node.grid.reset();
+    one.disk.node.revocations.clear();
+    one.disk.node.confirmed.clear();
     ledger_.note_lost_files(one.index(), /*loses_grid=*/true);
     one.start();
   });

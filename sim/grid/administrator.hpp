@@ -31,6 +31,7 @@ class administrator {
   /// `done` gets the refusal, or an empty text.
   void promote(machine& successor, bool force, const std::function<void(const std::string&)>& done);
   void forget(machine& master, const machine& retired);
+  void revoke(machine& server, const std::string& name, std::optional<std::int64_t> until_ms = {});
   /// Also exports the data.
   void back_up(const machine& server);
   /// The latest backups, the oldest first.

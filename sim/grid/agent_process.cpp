@@ -47,7 +47,8 @@ agent_process::agent_process(const surroundings& around, grid::host& programs,
                                    .grid = std::move(found.grid),
                                    .locator_addresses = std::move(configured),
                                    .starts_without_replica = true,
-                                   .stored_plans = std::move(found.plans)},
+                                   .stored_plans = std::move(found.plans),
+                                   .revoked = run.has_roles ? std::optional{revoked_} : std::nullopt},
                 host_.scan(), run.random, strand_.now());
   strand_.at_turn_end([this] { turn(); });
   strand_.post([] {});
@@ -57,6 +58,7 @@ agent_process::agent_process(const surroundings& around, grid::host& programs,
 template <typename Handle, typename... Arguments>
 void agent_process::input(Handle handle, Arguments... arguments) {
   strand_.post([this, handle, ... arguments = std::move(arguments)]() mutable {
+    node_->handle_wall_clock(milliseconds{around_.run.wall_clock_ms()}, strand_.now());
     std::invoke(handle, *node_, std::move(arguments)..., strand_.now());
   });
 }
@@ -97,6 +99,10 @@ void agent_process::turn() {
 }
 
 void agent_process::perform(grid_node::ready effects) {
+  if (effects.revoked) {
+    revoked_ = *effects.revoked;
+    for (const auto& [link, socket] : sockets_) socket->break_if_revoked(revoked_);
+  }
   for (const auto& entry : effects.events) around_.log.write(entry);
   for (const auto& record : effects.records) enqueue(record.server, record);
   for (const auto& action : effects.actions) enqueue(action.server, action);
@@ -158,7 +164,12 @@ void agent_process::connect(const grid_node::new_link& wanted) {
   const auto link = wanted.link;
   auto& socket = sockets_[link];
   socket = around_.net.connect(around_.machine, machine_at(wanted.replica), network::caller::node);
-  socket->on_packet = [this, link](packet content) {
+  socket->break_if_revoked(revoked_);
+  socket->on_packet = [this, link, peer = socket->peer_certificate()](packet content) {
+    if (trust::is_revoked(around_.disk.node.confirmed, peer)) {
+      around_.run.report_violation("{} obeys the revoked certificate of {}", machine_names.at(around_.machine),
+                                   peer.name);
+    }
     input(&node::handle_message, link, std::get<node_protocol::to_node>(std::move(content)));
   };
   socket->on_closed = [this, link] { input(&node::handle_closed, link, std::string{"the connection has ended"}); };

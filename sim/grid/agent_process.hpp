@@ -58,6 +58,7 @@ class agent_process {
   std::map<std::string, std::deque<job>> jobs_;  ///< by server
   std::map<node_protocol::link_id, network::socket_pointer> sockets_;
   std::map<node_index, grid_node::found_by> locators_;
+  trust::revocations revoked_{trust::decode_revocations(around_.disk.node.revocations)};
   disk_probe probe_;
   strand strand_{around_.run, around_.booted_at};
 };

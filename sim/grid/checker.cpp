@@ -166,7 +166,7 @@ void checker::check_program(const std::string& id, ledger::entry& known) {
   }
 
   const auto has_program = [&](const machine* server) {
-    return server->has_daemon() && grid_.net.reaches(one.index(), server->index()) &&
+    return server->has_daemon() && grid_.net.carries(one.index(), server->index()) &&
            version_in(server->disk.database.programs, id) == known.wanted;
   };
   const bool hides_staleness = is_owed && known.promise == promise::full && one.agent() != nullptr &&

@@ -11,6 +11,7 @@
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/test_machine.hpp"
 #include "muster/grid/services/agents/messages.hpp"
+#include "muster/grid/trust/revocations.hpp"
 #include "sim/grid/programs.hpp"
 
 namespace muster::sim::grid {
@@ -28,12 +29,15 @@ enum class provenance : std::uint8_t {
 struct database {
   replication::testing::memory_store::copy content{};
   bytes roster{};
+  bytes machines{};
+  bytes revocations{};
 
   // For the checker: what the replica has last shown.
   versions programs{};
   replication::term term{};
   grid::provenance provenance{provenance::grid};
-  instant last_force{};  ///< when the administrator has last forced a master of this history
+  instant last_force{};            ///< when the administrator has last forced a master of this history
+  trust::revocations confirmed{};  ///< the administrator was told that the replica has stored these
 };
 
 [[nodiscard]] inline replication::durable_meta meta_of(const database& stored) {
@@ -47,6 +51,8 @@ struct node_folder {
   std::optional<muster::agents::stored_knowledge> knowledge{};
   std::map<std::string, bytes> servers{};  ///< the installed ones, with their records for adoption
   bool is_drained{false};
+  bytes revocations{};
+  trust::revocations confirmed{};  ///< for the checker, as in `database`
 };
 
 struct disk {

@@ -157,7 +157,11 @@ void fault_injector::spoil_database() {
     stored = {.provenance = provenance::accident};
     ledger_.mandates.at(server.index()) = mandate::none;
   } else if (roll == 1) {
-    stored = {.content = {.rows = {}, .log = {}, .meta = encode(after_loss(meta_of(stored)))}, .roster = stored.roster};
+    stored = {.content = {.rows = {}, .log = {}, .meta = encode(after_loss(meta_of(stored)))},
+              .roster = stored.roster,
+              .machines = stored.machines,
+              .revocations = stored.revocations,
+              .confirmed = stored.confirmed};
     // The replica knows what it has lost, so it must not go on as if nothing had happened.
     return ledger_.forgotten.clear();
   } else if (roll == 2) {
@@ -173,7 +177,7 @@ void fault_injector::spoil_database() {
 void fault_injector::start_copy_on_spare() {
   auto& copy = grid_.machines[spare];
   const auto& original = grid_.any_server();
-  if (copy.has_power() || !original.snapshot || original.is_retired || run_.has_arbiter) return;
+  if (copy.has_power() || !original.snapshot || original.is_retired || run_.has_arbiter || run_.has_roles) return;
   const bool is_clone = run_.random.chance(1, 2);
   run_.say(copy.name(), "** gets a {} of {}", is_clone ? "clone" : "backup", original.name());
   copy.replica_name = original.name();

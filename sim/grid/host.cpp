@@ -43,6 +43,9 @@ result<void> host::write(const grid_node::host_action& action) {
                         [&](const grid_node::store_plans& wanted) {
                           if (run_.defect != sabotage::node_loses_plans) files.plans = wanted.content;
                         },
+                        [&](const grid_node::store_revocations& wanted) {
+                          if (run_.defect != sabotage::loses_revocations) files.revocations = wanted.content;
+                        },
                         [](const auto&) {}},
              action.content);
   return {};

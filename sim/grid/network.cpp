@@ -39,6 +39,7 @@ std::string locator_address_of(node_index machine) {
 struct network::connection {
   struct end {
     node_index machine{};
+    trust::credential certificate{};
     socket* owner{nullptr};
     std::deque<std::optional<packet>> inbox{};  ///< nothing stands for the other end's close
     bool is_due{false};
@@ -51,6 +52,7 @@ struct network::connection {
   };
   std::array<end, 2> ends;
   std::optional<caller> unaccepted;
+  bool is_broken{false};
 };
 
 network::socket::socket(network& net, std::shared_ptr<connection> line, std::size_t side)
@@ -62,17 +64,42 @@ network::socket::~socket() {
   if (std::exchange(line_->ends.at(side_).owner, nullptr) != nullptr) network_.enqueue(line_, 1 - side_, std::nullopt);
 }
 
+const trust::credential& network::socket::peer_certificate() const { return line_->ends.at(1 - side_).certificate; }
+
+void network::socket::break_if_revoked(const trust::revocations& list) {
+  if (!trust::is_revoked(list, peer_certificate()) || std::exchange(line_->is_broken, true)) return;
+  for (const std::size_t side : {0U, 1U}) network_.enqueue(line_, side, std::nullopt);
+}
+
+network::network(run_state& run) : run_{run} {
+  for (node_index machine = 0; machine < machine_names.size(); ++machine) renew_certificate(machine);
+}
+
+void network::renew_certificate(node_index machine) {
+  is_revoked_.at(machine) = false;
+  certificates_.at(machine) = {std::string{machine_names.at(machine)}, machine < server_count || machine == spare,
+                               run_.wall_clock_ms()};
+}
+
 void network::set_cut(node_index one, node_index other, bool is_cut) {
   links_.set_cut(one, other, is_cut && one != other);
   links_.set_cut(other, one, is_cut && one != other);
 }
 
-bool network::reaches(node_index from, node_index to) const {
+bool network::is_cut(node_index from, node_index to) const {
+  return links_.is_cut(from, to) || is_revoked(from) || is_revoked(to);
+}
+
+bool network::reaches(node_index from, node_index to) const { return carries(from, to) && !is_cut(from, to); }
+
+bool network::carries(node_index from, node_index to) const {
   return has_power_.at(from) && has_power_.at(to) && !links_.is_cut(from, to);
 }
 
-network::socket_pointer network::connect(node_index from, node_index to, caller kind) {
-  return std::make_unique<socket>(*this, std::make_shared<connection>(connection{{{{from}, {to}}}, kind}), 0);
+network::socket_pointer network::connect(node_index from, node_index to, caller kind,
+                                         const std::optional<trust::credential>& stolen) {
+  const connection line{{{{from, stolen.value_or(certificate_of(from))}, {to, certificate_of(to)}}}, kind};
+  return std::make_unique<socket>(*this, std::make_shared<connection>(line), 0);
 }
 
 void network::enqueue(const std::shared_ptr<connection>& line, std::size_t side, std::optional<packet> content) {
@@ -85,7 +112,7 @@ void network::enqueue(const std::shared_ptr<connection>& line, std::size_t side,
 void network::deliver(const std::shared_ptr<connection>& line, std::size_t side) {
   auto& receiver = line->ends.at(side);
   auto& sender = line->ends.at(1 - side);
-  if (!reaches(sender.machine, receiver.machine)) {
+  if (!carries(sender.machine, receiver.machine)) {
     if (!has_power_.at(sender.machine)) receiver.inbox = {std::nullopt};
     receiver.waits_since = std::min(receiver.waits_since, run_.now());
     if (run_.now() - receiver.waits_since < connection_timeout) {
@@ -97,11 +124,11 @@ void network::deliver(const std::shared_ptr<connection>& line, std::size_t side)
   receiver.is_due = false;
   receiver.waits_since = instant_never;
   const auto& ports = listeners_.at(receiver.machine);
-  if (const auto kind = std::exchange(line->unaccepted, std::nullopt); kind && ports) {
+  if (const auto kind = side == 1 ? std::exchange(line->unaccepted, std::nullopt) : std::nullopt; kind && ports) {
     ports->accept(*kind, std::make_unique<socket>(*this, line, side));
   }
   for (auto& content : std::exchange(receiver.inbox, {})) {
-    if (!content) {
+    if (!content || line->is_broken) {
       receiver.close();
     } else if (receiver.owner != nullptr) {
       std::function{receiver.owner->on_packet}(*std::move(content));
@@ -112,7 +139,7 @@ void network::deliver(const std::shared_ptr<connection>& line, std::size_t side)
 }
 
 void network::ask_locator(node_index from, node_index to, const std::function<void(const replica_list&)>& done) {
-  if (!reaches(from, to)) return run_.clock.after(search_timeout, [done] { done(std::nullopt); });
+  if (!carries(from, to)) return run_.clock.after(search_timeout, [done] { done(std::nullopt); });
   run_.clock.after(2 * links_.delay(),
                    [this, to, done] { done(listeners_.at(to) ? listeners_.at(to)->locate() : std::nullopt); });
 }

@@ -38,17 +38,27 @@ class network {
     std::function<replica_list()> locate;
   };
 
-  explicit network(run_state& run) : run_{run} {}
+  explicit network(run_state& run);
 
   void set_power(node_index machine, bool is_on) { has_power_.at(machine) = is_on; }
   void listen(node_index machine, std::optional<listener> ports) { listeners_.at(machine) = std::move(ports); }
   void set_cut(node_index one, node_index other, bool is_cut);
   void heal() { links_.heal_all(); }
-  [[nodiscard]] bool is_cut(node_index from, node_index to) const { return links_.is_cut(from, to); }
+  /// These two count a machine as cut off while it `is_revoked`. Only the daemons refuse its packets.
+  [[nodiscard]] bool is_cut(node_index from, node_index to) const;
   [[nodiscard]] bool reaches(node_index from, node_index to) const;
+  /// Whether packets arrive, whatever the receiver then thinks of the sender's certificate.
+  [[nodiscard]] bool carries(node_index from, node_index to) const;
 
-  /// The socket closes if no replica runs there.
-  [[nodiscard]] socket_pointer connect(node_index from, node_index to, caller kind);
+  [[nodiscard]] const trust::credential& certificate_of(node_index machine) const { return certificates_.at(machine); }
+  /// Whether the administrator has asked to revoke the machine's present certificate.
+  [[nodiscard]] bool is_revoked(node_index machine) const { return is_revoked_.at(machine); }
+  void mark_revoked(node_index machine) { is_revoked_.at(machine) = true; }
+  void renew_certificate(node_index machine);
+
+  /// The socket closes if no replica runs there. The caller shows the `stolen` certificate, or else its own.
+  [[nodiscard]] socket_pointer connect(node_index from, node_index to, caller kind,
+                                       const std::optional<trust::credential>& stolen = {});
   /// Answers once, and within the time limit of a search.
   void ask_locator(node_index from, node_index to, const std::function<void(const replica_list&)>& done);
 
@@ -60,6 +70,8 @@ class network {
   run_state& run_;
   links links_{machine_names.size(), run_.random};
   std::array<bool, machine_names.size()> has_power_{};
+  std::array<trust::credential, machine_names.size()> certificates_{};
+  std::array<bool, machine_names.size()> is_revoked_{};
   std::array<std::optional<listener>, machine_names.size()> listeners_{};
 };
 
@@ -72,6 +84,9 @@ class network::socket {
   ~socket();
 
   void send(packet content) { network_.enqueue(line_, 1 - side_, std::move(content)); }
+  [[nodiscard]] const trust::credential& peer_certificate() const;
+  /// Like `os::revocation_gate`: breaks the connection at both ends if the peer's certificate is in the list.
+  void break_if_revoked(const trust::revocations& list);
 
   // Both may destroy the socket.
   std::function<void(packet)> on_packet;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <sstream>
 #include <utility>
 
 namespace muster::sim::grid {
@@ -76,6 +77,14 @@ bool remedies::follow(const problems::problem& shown, machine& reporter, machine
   auto& subject = **found;
   if (shown.kind == replica_in_trouble || shown.kind == replica_refused || shown.kind == data_differs) {
     return !subject.is_retired && mend_replica(subject, shown.message, master);
+  }
+  if (shown.kind == revocation_missing) {
+    std::istringstream command{shown.message.substr(shown.message.find("muster nodes revoke"))};
+    std::string skipped, name;
+    std::int64_t until_ms = 0;
+    command >> skipped >> skipped >> skipped >> name >> skipped >> until_ms;
+    admin_.revoke(reporter, name, until_ms);
+    return true;
   }
   if (master == nullptr) return false;
   if (shown.kind == other_grid && mentions(shown.message, "restart it with --force")) {

@@ -42,17 +42,23 @@ network::replica_list replica_links::locate() const {
   return out;
 }
 
+void replica_links::enforce(const trust::revocations& list) {
+  revoked_ = list;
+  for (const auto& [id, socket] : sockets_) socket->break_if_revoked(revoked_);
+}
+
 // --- Nodes ---
 
 void replica_links::add_node(network::socket_pointer socket) {
   const node_protocol::link_id link{++last_id_};
-  socket->on_packet = [this, link](packet content) {
+  socket->break_if_revoked(revoked_);
+  socket->on_packet = [this, link, origin = trust::peer{.certificate = socket->peer_certificate()}](packet content) {
     auto& message = std::get<node_protocol::to_replica>(content);
     if (run_.defect == sabotage::hides_missing_changes &&
         std::holds_alternative<node_protocol::missing_changes>(message)) {
       return;
     }
-    service_->nodes().handle_message(link, /*address=*/"", std::move(message));
+    service_->nodes().handle_message(link, origin, std::move(message));
   };
   socket->on_closed = [this, link] {
     close(link);
@@ -76,8 +82,9 @@ void replica_links::send(node_protocol::link_id link, const node_protocol::to_no
 
 std::uint64_t replica_links::add_replica(network::socket_pointer socket) {
   const auto peer = ++last_id_;
-  socket->on_packet = [this, peer](packet content) {
-    receive(peer, std::get<replication::message>(std::move(content)));
+  socket->break_if_revoked(revoked_);
+  socket->on_packet = [this, peer, origin = trust::peer{.certificate = socket->peer_certificate()}](packet content) {
+    receive(peer, origin, std::get<replication::message>(std::move(content)));
   };
   socket->on_closed = [this, peer] {
     sockets_.erase(peer);
@@ -99,7 +106,8 @@ void replica_links::send(replication::outgoing message) {
   if (found != sockets_.end()) found->second->send(std::move(message.content));
 }
 
-void replica_links::receive(std::uint64_t peer, replication::message message) {
+void replica_links::receive(std::uint64_t peer, const trust::peer& origin, replication::message message) {
+  if (const auto* sender = replication::claimed_sender(message)) service_->trust().handle_replica(origin, *sender);
   const auto* answer = std::get_if<replication::description>(&message);
   const bool is_awaited = answer != nullptr && answer->round == current_round_;
   if (const auto question = questions_.extract(is_awaited ? peer : 0)) {

@@ -23,6 +23,8 @@ class replica_links final : public registry::transport, public registry::node_tr
   void close_all();
   /// See `replication::options::locators`.
   [[nodiscard]] std::vector<std::string> configured_locators() const;
+  /// See `registry::trust_ports::enforce`.
+  void enforce(const trust::revocations& list);
   void set_awaits_founding(bool awaits) noexcept { awaits_founding_ = awaits; }
 
   void send(replication::outgoing message) override;
@@ -44,7 +46,7 @@ class replica_links final : public registry::transport, public registry::node_tr
   [[nodiscard]] network::replica_list locate() const;
   std::uint64_t add_replica(network::socket_pointer socket);
   void add_node(network::socket_pointer socket);
-  void receive(std::uint64_t peer, replication::message message);
+  void receive(std::uint64_t peer, const trust::peer& origin, replication::message message);
   void ask_locator(const search_pointer& round, node_index machine, bool is_configured);
   void ask_replica(const search_pointer& round, node_index machine);
 
@@ -55,6 +57,7 @@ class replica_links final : public registry::transport, public registry::node_tr
   const std::vector<node_index> locator_;
   registry::service* service_{nullptr};
   bool awaits_founding_{false};
+  trust::revocations revoked_;
   std::uint64_t last_id_{0};
   std::map<std::uint64_t, network::socket_pointer> sockets_;
   std::map<node_index, std::uint64_t> called_;  ///< the connections that this replica has opened

@@ -46,9 +46,6 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   arbiter::port* const port = run.has_arbiter ? this : nullptr;
   const auto address = proxy_of(around_.machine);
   const auto wall_clock_ms = std::bind_front(&run_state::wall_clock_ms, &run);
-  const auto save_roster = [this](const bytes& content) {
-    return write().map([&] { around_.disk.database.roster = content; });
-  };
   service_ = registry::service::make({.instance_name = settings_.instance_name,
                                       .own_endpoints = {.published = {.client = address, .internal = address},
                                                         .host = std::string{machine_names.at(around_.machine)},
@@ -66,7 +63,8 @@ replica_process::replica_process(const surroundings& around, const std::string& 
                                       .listener = *this,
                                       .wall_clock_ms = wall_clock_ms,
                                       .arbiter = port,
-                                      .roster = {around_.disk.database.roster, save_roster},
+                                      .roster = keep(&database::roster),
+                                      .trust = trust_ports(),
                                       .on_other_database = strand_.guarded(handlers_.on_other_database)},
                                      run.random())
                  .value();
@@ -81,6 +79,21 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   service_->start();
   stall_watch_.emplace(*service_, port);
   keep_watching();
+}
+
+registry::kept_file replica_process::keep(bytes database::*file) {
+  const auto save = [this, file](const bytes& content) {
+    return write().map([&] { around_.disk.database.*file = content; });
+  };
+  return {around_.disk.database.*file, save};
+}
+
+registry::trust_ports replica_process::trust_ports() {
+  registry::trust_ports out{keep(&database::machines), keep(&database::revocations),
+                            trust::decode_revocations(around_.disk.node.revocations)};
+  if (around_.run.defect == sabotage::loses_revocations) out.revocations = {};
+  if (around_.run.has_roles) out.enforce = std::bind_front(&replica_links::enforce, &links_);
+  return out;
 }
 
 void replica_process::keep_watching() {

@@ -3,6 +3,7 @@
 #include "sim/grid/checker.hpp"
 #include "sim/grid/fault_injector.hpp"
 #include "sim/grid/remedies.hpp"
+#include "sim/grid/theft.hpp"
 #include "sim/grid/workload.hpp"
 
 namespace muster::sim::grid {
@@ -54,7 +55,8 @@ class grid_run {
 
   void await_health(std::function<void()> next, instant deadline) {
     run_.clock.after(seconds{1}, [this, next = std::move(next), deadline] {
-      const auto illness = admin_.is_busy() ? "the administrator is busy" : checker_.find_illness();
+      auto illness = admin_.is_busy() ? "the administrator is busy" : checker_.find_illness();
+      if (illness.empty()) illness = theft_.find_illness();
       if (illness.empty()) return next();
       if (run_.now() >= deadline) return run_.report_violation("the grid does not heal: {}", illness);
       await_health(next, deadline);
@@ -75,6 +77,7 @@ class grid_run {
     const auto end = run_.now() + fault_time_;
     workload_.start(end);
     faults_.start(end);
+    theft_.start(end);
     run_.clock.at(end, [this] {
       remedies_.start();
       await_health([this] { deploy_last(); });
@@ -106,6 +109,7 @@ class grid_run {
   administrator admin_{grid_, ledger_};
   workload workload_{grid_, ledger_, admin_};
   fault_injector faults_{grid_, ledger_, admin_};
+  theft theft_{grid_, admin_};
   remedies remedies_{grid_, ledger_, admin_};
 };
 
@@ -113,7 +117,7 @@ class grid_run {
 
 std::vector<std::string_view> sabotage_names() {
   return {"none",          "hides_terms",   "hides_missing_changes", "node_forgets_grid", "node_loses_plans",
-          "forces_copies", "ignores_disks", "stops_on_failure"};
+          "forces_copies", "ignores_disks", "stops_on_failure",      "loses_revocations"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return grid_run{seed, options}.run(); }

@@ -19,13 +19,15 @@ enum class sabotage : std::uint8_t {
   forces_copies,          ///< a restored database starts with --force
   ignores_disks,          ///< no daemon watches its disk from outside
   stops_on_failure,       ///< an agent whose replica fails stops its programs
+  loses_revocations,      ///< no daemon writes its file of revocations
 };
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
 /// Runs three servers and three plain agents, with an arbiter for every third seed. An `administrator` works on them
-/// while a `fault_injector` strikes. Then the faults end, and the administrator's `remedies` must heal the grid. The
-/// `checker` has the promises. `run_outcome::events_of_kind` counts each `problems::kind`.
+/// while a `fault_injector` strikes. Then the faults end, and the administrator's `remedies` must heal the grid. Every
+/// fourth seed has roles, and a `theft`. The `checker` has the other promises. `run_outcome::events_of_kind` counts
+/// each `problems::kind`.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::grid

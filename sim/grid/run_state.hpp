@@ -28,10 +28,15 @@ inline constexpr node_index spare = agent_count;
 /// What all parts of one run share.
 struct run_state {
   run_state(std::uint64_t seed, const seed_options& options)
-      : defect{static_cast<sabotage>(options.defect)}, has_arbiter{seed % 3 == 0}, random{seed}, log{options.trace} {}
+      : defect{static_cast<sabotage>(options.defect)},
+        has_arbiter{seed % 3 == 0},
+        has_roles{seed % 4 == 0},
+        random{seed},
+        log{options.trace} {}
 
   const sabotage defect;
   const bool has_arbiter;
+  const bool has_roles;
   prng random;
   trace log;
   scheduler clock{};

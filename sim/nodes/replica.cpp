@@ -94,7 +94,7 @@ void replica::receive(node_protocol::link_id link, std::optional<node_protocol::
   }
   const bool is_report = std::holds_alternative<node_protocol::report>(*message);
   if (is_report && run_.defect == sabotage::loses_reports && run_.random.chance(1, 5)) return;
-  tracker_->handle_message(link, fmt::format("link {}", link), *std::move(message), run_.clock.now());
+  tracker_->handle_message(link, {fmt::format("link {}", link)}, *std::move(message), run_.clock.now());
 }
 
 void replica::turn() {

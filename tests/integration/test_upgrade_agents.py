@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import signal
 import unittest
 from pathlib import Path
@@ -250,6 +251,32 @@ class RollingUpgradeTest(AgentsTest):
             agent.kill()
             agent.start()
         self.check_upgrade((self.server, self.agent), kill_and_start)
+
+
+class RevocationTest(AgentsTest):
+    def test_the_command_names_the_machines_that_are_too_old_to_obey(self):
+        self.start_pair(MUSTER, RELEASED)
+        self.add("b", RELEASED, "--server", self.server).start()
+        self.assertRegex(self.server.muster("nodes", "revoke", "lost"), "too old to obey.*replica 'b'.*node 'n'")
+        wait_until(lambda: "is too old to refuse" in self.server.muster("status"), "it is a problem")
+
+    def test_a_released_master_does_not_pretend_to_revoke(self):
+        self.start_pair(RELEASED, MUSTER)
+        slave = self.add("b", MUSTER, "--server", self.server).start()
+        for agent in (self.server, self.agent, slave):
+            self.assertIn("0.5", agent.muster("nodes", "revoke", "n", token=self.server.token, status=1))
+
+    def test_a_released_certificate_runs_programs_until_it_is_revoked(self):
+        self.server = self.add("a", MUSTER, "--server").start()
+        self.agent = self.add("n", MUSTER, self.server)
+        folder = Path(self.grid.directory, "ca-n")
+        shutil.rmtree(folder)
+        made = run(RELEASED, "tls", "certificate", "n", "--ca", folder.with_name("ca"), "--out", folder)
+        self.assertEqual(made.returncode, 0, made.stderr)
+        self.agent.start()
+        self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web")
+        self.assertIn("web: web-1", self.server.muster("nodes", "revoke", "n"))
+        self.agent.wait_log("event=own_certificate_revoked")
 
 
 class GoingBackTest(AgentsTest):

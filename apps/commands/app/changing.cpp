@@ -177,7 +177,7 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
     const auto* rollout = rollouts.if_contains(api::to_json_text(change.name));
     if (rollout == nullptr) continue;
     const auto found = fmt::format("application '{}' has an unfinished rollout ({})", change.name,
-                                   operate::printable(operate::rollout_text(*rollout)));
+                                   printable(operate::rollout_text(*rollout)));
     const bool needs_force =
         change.after != nullptr && !line.is_forced && operate::field(*rollout, "running") == "true";
     if (!needs_force) {

@@ -19,7 +19,7 @@ class http_connection final : public grid_connection {
     if (!answer) return fail(answer.error());
     if (const auto& peer = agent_.peer(); peer.master.empty() && !reads_at_master_) {
       print_warning("muster app", fmt::format("replica '{}' reaches no master, so its applications may be out of date",
-                                              operate::printable(peer.replica)));
+                                              printable(peer.replica)));
     }
     for (const auto& node : answer->at("seen_nodes").as_array()) seen_nodes_.emplace_back(node.as_string());
     std::vector<IceGrid::ApplicationInfo> infos;

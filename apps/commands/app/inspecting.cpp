@@ -129,7 +129,7 @@ void list_applications(const config::app_command_line& line, report& out) {
     summary["counts"] = counts_json(*stored->owned);
     const auto& rollout = rollouts[api::to_json_text(name)];
     summary["rollout"] = rollout;
-    const auto progress = rollout.is_null() ? "" : "; rollout " + operate::printable(operate::rollout_text(rollout));
+    const auto progress = rollout.is_null() ? "" : "; rollout " + printable(operate::rollout_text(rollout));
     out.add(std::move(summary),
             fmt::format("{:<{}}  revision {} of {} by {}: {}{}\n{}", name, width, stored->info->revision,
                         utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->owned),

@@ -47,8 +47,8 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
     return fail(errc::outcome_unknown, "the master does not answer any more; see `muster status`");
   }
   auto message = outcome.error().message;
-  std::ranges::replace(message, '\n', ' ');  // the master gives each server that has failed a line
-  return fail(outcome.error().code, "{}", operate::printable(message));  // it may quote a server
+  std::ranges::replace(message, '\n', ' ');                     // the master gives each server that has failed a line
+  return fail(outcome.error().code, "{}", printable(message));  // it may quote a server
 }
 
 boost::json::object unfinished_rollouts(const grid_connection& grid) {

@@ -51,7 +51,7 @@ class live_names {
 
   void add_name(std::string name) {
     // A control character could steer the terminal, or end the line of the name.
-    if (operate::printable(name) == name) names_.push_back(std::move(name));
+    if (printable(name) == name) names_.push_back(std::move(name));
   }
 
   void add_fields(const boost::json::array& items, std::string_view field) {

@@ -137,7 +137,7 @@ class diverged_report {
   }
 
   void add_line(std::string_view line) const {
-    if (!writes_json_) fmt::print("{}\n", line);
+    if (!writes_json_) fmt::print("{}\n", printable(line));
   }
 
   void finish(const replication::diverged_tail& tail) const {

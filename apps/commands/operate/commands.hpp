@@ -13,6 +13,8 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> promote_replica(const command_line& line);
 [[nodiscard]] result<int> command_takeover(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> forget_member(const command_line& line, const api_client& registry);
+/// Defined in revoke.cpp.
+[[nodiscard]] result<int> revoke_machine(const command_line& line);
 /// Works on the folder of a stopped node, and calls no replica.
 [[nodiscard]] result<int> leave_grid(const command_line& line);
 [[nodiscard]] result<int> command_servers(const command_line& line, const api_client& registry);

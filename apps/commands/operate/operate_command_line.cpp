@@ -18,7 +18,7 @@ struct operate_noun {
 
 constexpr auto operate_nouns = std::to_array<operate_noun>({
     {"servers", "server", "List, start, stop and restart servers; read their logs."},
-    {"nodes", "", "List, drain and resume nodes.",
+    {"nodes", "", "List, drain, resume and revoke nodes.",
      "The verbs also work after `muster node`, which without one runs a node."},
     {"replicas", "replica", "List, promote and forget replicas; pause takeover."},
     {"services", "service", "List, watch, register and deregister services."},
@@ -58,6 +58,9 @@ constexpr auto operate_rows = std::to_array<operate_row>({
      "restarts."},
     {"nodes", "resume", "Let a drained node run its servers again.", "node1"},
     {"nodes", "forget", "Make the grid stop missing an agent that is gone for good.", "web7"},
+    {"nodes", "revoke", "End all certificates that were made for a machine until now.", "web7",
+     "Replicas and agents close their connections, and refuse new ones. It names the programs whose secrets the "
+     "machine has had. This cannot be undone, but a new certificate for the name works. The master cannot be revoked."},
     {"nodes", "leave", "Make a stopped node or agent of this machine forget its grid.", "/var/lib/muster-agent",
      "It can then join another grid."},
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
@@ -169,6 +172,11 @@ void add_node_options(verb_parser& parser, const operate_row& row, operate_comma
     parser.add_operand("DIR", line.name, "IceGrid.Node.Data, or an agent's --data.");
   } else if (row.verb != "list") {
     parser.add_operand("NODE", line.name, "The node's name.");
+  }
+  if (row.verb == "revoke") {
+    add_parameter(
+        parser, line.parameters, "--until", "MS",
+        "Revoke up to this time instead, in milliseconds since 1970. The problem revocation_missing names it.");
   }
   if (row.verb != "drain") return;
   add_parameter(parser, line.parameters, "--delay", "TIME",

@@ -10,6 +10,7 @@ result<int> run_operate_verb(const operate::command_line& line) {
   if (line.verb == "promote") return operate::promote_replica(line);
   if (line.verb == "watch") return operate::watch_services(line);
   if (line.verb == "leave") return operate::leave_grid(line);
+  if (line.verb == "revoke") return operate::revoke_machine(line);
   const operate::api_client registry{line.properties};
   if (line.noun == "logs") return operate::show_logs_by_name(line, registry);
   if (line.verb == "list") return operate::list_items(line, registry);
@@ -34,7 +35,7 @@ int run(const config::run_operate& command) {
     return 0;
   }
   const auto status = run_operate_verb(*line);
-  if (!status) print_error(line->program, operate::printable(status.error().message));
+  if (!status) print_error(line->program, printable(status.error().message));
   return status.value_or(1);
 }
 

@@ -9,8 +9,6 @@
 
 #include <fmt/format.h>
 
-#include "muster/base/utf8.hpp"
-
 namespace muster::apps::operate {
 namespace {
 
@@ -30,17 +28,6 @@ std::size_t width_of(const table_cell& cell) {
 bool is_terminal() {
   static const bool answer = ::isatty(STDOUT_FILENO) == 1 && environment_value("TERM") != "dumb";
   return answer;
-}
-
-std::string printable(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    const auto character = text.substr(0, std::max<std::size_t>(utf8_length(text), 1));
-    const bool is_control = (character < " " && character != "\t") || (character >= "\x7f" && character < "\xc2\xa0");
-    out += is_control ? fmt::format("\\x{:02x}", static_cast<unsigned char>(character.back())) : std::string{character};
-    text.remove_prefix(character.size());
-  }
-  return out;
 }
 
 std::string painted(std::string_view text, colour wanted) {

@@ -191,7 +191,7 @@ void print_check_warning(const operate::api_client& grid, const std::string& nam
     const auto warning = field(server, "warning");
     if (warning.empty()) continue;
     std::ignore = std::fflush(stdout);
-    return print_warning("muster run", operate::printable(fmt::format("'{}': {}", field(server, "id"), warning)));
+    return print_warning("muster run", printable(fmt::format("'{}': {}", field(server, "id"), warning)));
   }
 }
 
@@ -258,7 +258,7 @@ int run(const config::deploy_program& command) {
       program.and_then(std::bind_front(command.prints ? print_descriptor : deploy, std::cref(command)));
   if (outcome) return 0;
   std::fflush(stdout);
-  print_error("muster run", operate::printable(outcome.error().message));
+  print_error("muster run", printable(outcome.error().message));
   return program ? 1 : 2;
 }
 

@@ -24,7 +24,8 @@ int run(const config::make_authority& command) {
 
 int run(const config::make_certificate& command) {
   const os::certificate_order order{
-      .identity = {command.name, command.is_for_server ? os::machine_role::server : os::machine_role::agent},
+      .identity = {command.name, command.is_for_server ? os::machine_role::server : os::machine_role::agent,
+                   /*may_run_programs=*/!command.forbids_programs},
       .hosts = command.hosts,
       .authority_folder = command.authority_folder,
       .folder = command.folder.empty() ? command.name : command.folder,
@@ -35,12 +36,14 @@ int run(const config::make_certificate& command) {
     return 1;
   }
   const auto text =
-      fmt::format("Made the folder '{}' for the {} '{}', valid until {} for {}.\n", order.folder.string(),
-                  to_string(order.identity.role), command.name, issued->last_day, fmt::join(issued->hosts, ", "));
+      fmt::format("Made the folder '{}' for the {} '{}', valid until {} for {}.{}\n", order.folder.string(),
+                  to_string(order.identity.role), command.name, issued->last_day, fmt::join(issued->hosts, ", "),
+                  command.forbids_programs ? " It runs no programs." : "");
   print_result(command.writes_json,
                {{"folder", api::to_json_text(order.folder.string())},
                 {"name", api::to_json_text(command.name)},
                 {"role", to_string(order.identity.role)},
+                {"may_run_programs", order.identity.may_run_programs},
                 {"valid_until", issued->last_day},
                 {"hosts", boost::json::value_from(issued->hosts)}},
                text);

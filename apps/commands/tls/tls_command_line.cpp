@@ -36,6 +36,8 @@ void declare_certificate(verb_parser& verb, tls_command& parsed) {
   verb.add_operand("NAME", out.name, "The name of the machine's node, and of its replica.");
   verb.add_value("--ca", "DIR", out.authority_folder, "The folder that `muster tls authority` has made.")->required();
   verb.add_flag("--server", out.is_for_server, "The machine may run a replica. Otherwise it may only run a node.");
+  verb.add_flag("--no-programs", out.forbids_programs,
+                "The machine gets no program to run, and none of their secrets, whatever its agent declares.");
   verb.add_value("--host", "HOST,...", out.hosts, "Addresses or DNS names of the machine. May be repeated.")
       ->delimiter(',');
   verb.add_value("--out", "DIR", out.folder, "The folder to make. Default: NAME.");

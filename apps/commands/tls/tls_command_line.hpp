@@ -21,6 +21,7 @@ struct make_authority {
 struct make_certificate {
   std::string name;
   bool is_for_server{false};
+  bool forbids_programs{false};
   std::vector<std::string> hosts;
   std::string authority_folder;
   std::string folder;  ///< if empty, the name

@@ -13,8 +13,10 @@
 #include <openssl/x509v3.h>
 
 #include "muster/config/ip_network.hpp"
+#include "muster/config/number_text.hpp"
 #include "muster/grid/daemon/new_file.hpp"
 #include "muster/grid/daemon/text_file.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::os {
 namespace {
@@ -30,6 +32,10 @@ using owned_buffer = std::unique_ptr<BIO, openssl_deleter<BIO_free>>;
 constexpr std::size_t pem_bytes_max = std::size_t{1} << 20U;
 /// A new certificate is valid at once, also on a machine whose clock is behind.
 constexpr long clock_skew_s = 3600;
+/// So the beginning of its validity does not tell when it was made. A comment has that time, in ms after this text.
+constexpr std::string_view time_comment_lead = "made_ms=";
+/// It is no OU, because `IceSSL.TrustOnly` compares each OU with the one that it wants.
+constexpr std::string_view no_programs_title = "no-programs";
 
 struct key_pair {
   owned_certificate certificate;
@@ -68,6 +74,20 @@ std::vector<std::string> subject_values(const X509& certificate, int attribute) 
     OPENSSL_free(text);
   }
   return values;
+}
+
+/// Without the comment, it returns the beginning of the validity. That errs towards "revoked".
+std::int64_t time_made_ms(const X509& certificate) {
+  std::tm begin{};
+  ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &begin);
+  const std::int64_t begin_ms = std::int64_t{::timegm(&begin)} * 1000;
+  const std::unique_ptr<ASN1_IA5STRING, openssl_deleter<ASN1_IA5STRING_free>> comment{
+      static_cast<ASN1_IA5STRING*>(X509_get_ext_d2i(&certificate, NID_netscape_comment, nullptr, nullptr))};
+  const auto text = comment ? std::string{comment->data, comment->data + comment->length} : "";
+  if (!text.starts_with(time_comment_lead)) return begin_ms;
+  // Another authority may have copied the comment from a request.
+  const auto made_ms = config::parse_integer(text.substr(time_comment_lead.size())).value_or(0);
+  return made_ms >= begin_ms && made_ms <= begin_ms + (clock_skew_s + 1) * 1000 ? made_ms : begin_ms;
 }
 
 /// Without an issuer, the certificate signs itself.
@@ -189,15 +209,18 @@ result<certificate_content> content_for(const certificate_order& order, const st
     if (!entry) return fail(entry.error());
     alternative_names.append(alternative_names.empty() ? "" : ",").append(*entry);
   }
-  return certificate_content{
+  certificate_content content{
       .subject = {{NID_organizationalUnitName, std::string{to_string(order.identity.role)}}, {NID_commonName, name}},
       .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
                      {NID_key_usage, "critical,digitalSignature"},
                      {NID_ext_key_usage, "serverAuth,clientAuth"},
                      {NID_subject_key_identifier, "hash"},
                      {NID_authority_key_identifier, "keyid,issuer"},
-                     {NID_subject_alt_name, alternative_names}},
+                     {NID_subject_alt_name, alternative_names},
+                     {NID_netscape_comment, fmt::format("{}{}", time_comment_lead, wall_clock_ms())}},
       .lifetime = order.lifetime};
+  if (!order.identity.may_run_programs) content.subject.emplace(content.subject.begin(), NID_title, no_programs_title);
+  return content;
 }
 
 /// The folder may have the authority's certificate already, as the authority's own folder does.
@@ -210,14 +233,26 @@ result<void> copy_authority(const X509& authority, const std::filesystem::path& 
 
 }  // namespace
 
+trust::credential credential_of(const X509& certificate) {
+  const auto has = [&](int attribute, std::string_view value) {
+    return std::ranges::count(subject_values(certificate, attribute), value) != 0;
+  };
+  // A peer takes the first CN of the RFC 2253 form, which lists the attributes in reverse.
+  const auto names = subject_values(certificate, NID_commonName);
+  return {.name = names.empty() ? "" : names.back(),
+          .is_server = has(NID_organizationalUnitName, to_string(machine_role::server)),
+          .made_ms = time_made_ms(certificate),
+          .may_run_programs = !has(NID_title, no_programs_title)};
+}
+
 result<machine_identity> read_identity(const std::filesystem::path& certificate) {
   const auto parsed = read_pem_certificate(certificate);
   if (!parsed) return fail(parsed.error());
-  const auto names = subject_values(**parsed, NID_commonName);
+  const auto found = credential_of(**parsed);
   const auto units = subject_values(**parsed, NID_organizationalUnitName);
   for (const auto role : {machine_role::server, machine_role::agent}) {
-    // A peer takes the first CN of the RFC 2253 form, which lists the attributes in reverse.
-    if (!names.empty() && std::ranges::count(units, to_string(role)) != 0) return machine_identity{names.back(), role};
+    if (found.name.empty() || std::ranges::count(units, to_string(role)) == 0) continue;
+    return machine_identity{found.name, role, found.may_run_programs};
   }
   return fail(errc::invalid_argument,
               "the certificate '{}' lacks a name (CN) or a role (OU=server or OU=agent); `muster tls certificate` "

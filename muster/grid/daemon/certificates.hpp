@@ -8,6 +8,9 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/trust/credential.hpp"
+
+struct x509_st;
 
 /// A grid's authority, and the certificates of its machines (docs/reference/access.md).
 namespace muster::os {
@@ -24,11 +27,15 @@ enum class machine_role : std::uint8_t { agent, server };
   return role == machine_role::server ? "server" : "agent";
 }
 
-/// The CN and the OU of a certificate's subject.
+/// What a certificate's subject says: the name is its CN, and the role its OU.
 struct machine_identity {
   std::string name;
   machine_role role{machine_role::agent};
+  bool may_run_programs{true};  ///< false if the subject has `title=no-programs`
 };
+
+/// Does not verify the certificate.
+[[nodiscard]] trust::credential credential_of(const x509_st& certificate);
 
 /// Reads the first certificate of a PEM file, and does not verify it. Fails with `invalid_argument` if it lacks a name
 /// or a role, or else like `read_file`.

@@ -13,9 +13,13 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <iterator>
 #include <optional>
+#include <sstream>
 
-#include "muster/config/number_text.hpp"
+#include <fmt/ranges.h>
+
+#include "muster/grid/daemon/own_files.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::os {
@@ -23,6 +27,8 @@ namespace {
 
 constexpr const char* successor_variable = "MUSTER_IS_SUCCESSOR";
 constexpr const char* trial_variable = "MUSTER_IS_ON_TRIAL";
+/// For a program on trial: the ports on which its parent listens, with spaces between them.
+constexpr const char* ports_variable = "MUSTER_PARENT_PORTS";
 constexpr std::chrono::seconds trial_time_max{20};
 
 std::vector<char*> to_pointers(const std::vector<std::string>& texts) {
@@ -79,6 +85,13 @@ bool own_program::has_predecessor() { return std::getenv(successor_variable) != 
 
 bool own_program::is_on_trial() { return std::getenv(trial_variable) != nullptr; }
 
+std::optional<std::set<std::uint16_t>> own_program::ports_of_parent() {
+  const char* text = std::getenv(ports_variable);
+  if (text == nullptr) return std::nullopt;
+  std::istringstream words{text};
+  return std::set<std::uint16_t>{std::istream_iterator<std::uint16_t>{words}, std::istream_iterator<std::uint16_t>{}};
+}
+
 result<std::string> own_program::ask(question asked) const {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(execution_failure(path_));
@@ -95,6 +108,7 @@ result<std::string> own_program::ask(question asked) const {
   const auto arguments = asked == question::version ? std::vector<std::string>{"muster", "--version"} : arguments_;
   auto variables = variables_;
   variables.push_back(std::string{trial_variable} + "=1");
+  variables.push_back(fmt::format("{}={}", ports_variable, fmt::join(own_listening_ports(), " ")));
   pid_t child = 0;
   const int failure = ::posix_spawn(&child, path_.c_str(), &actions, nullptr, to_pointers(arguments).data(),
                                     to_pointers(variables).data());
@@ -111,14 +125,11 @@ result<std::string> own_program::ask(question asked) const {
 
 error own_program::replace(passed_sockets sockets) const {
   // Ice does not mark its sockets to be closed.
-  std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", ignored}) {
-    const auto number = config::parse_integer(entry.path().filename().string()).value_or(0);
-    if (number > STDERR_FILENO) ::fcntl(static_cast<int>(number), F_SETFD, FD_CLOEXEC);
-  }
+  for (const int fd : own_file_descriptors()) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
   // The successor starts with the first limit of open files, and needs the numbers below it.
   sockets.keep_open(static_cast<int>(std::min<rlim_t>(open_files_.rlim_cur, FD_SETSIZE)));
   std::fflush(nullptr);
+  std::error_code ignored;
   std::filesystem::current_path(directory_, ignored);
   ::setrlimit(RLIMIT_NOFILE, &open_files_);
   ::execve(path_.c_str(), to_pointers(arguments_).data(), to_pointers(variables_).data());

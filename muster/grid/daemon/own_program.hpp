@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +26,9 @@ class own_program {
   [[nodiscard]] static bool is_on_trial();
   /// Whether `replace` or `ask` has started this program. Call it before the constructor.
   [[nodiscard]] static bool has_predecessor();
+
+  /// On trial: the TCP ports on which the asking process listens. A process of release 0.4.0 does not say.
+  [[nodiscard]] static std::optional<std::set<std::uint16_t>> ports_of_parent();
 
   enum class question : std::uint8_t {
     version,

@@ -5,10 +5,9 @@
 #include <unistd.h>
 
 #include <cstring>
-#include <filesystem>
 #include <utility>
 
-#include "muster/config/number_text.hpp"
+#include "muster/grid/daemon/own_files.hpp"
 
 namespace muster::os {
 namespace {
@@ -32,11 +31,9 @@ struct socket_facts {
 
 passed_sockets passed_sockets::find() {
   passed_sockets out;
-  std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", ignored}) {
-    const auto fd = static_cast<int>(config::parse_integer(entry.path().filename().string()).value_or(0));
+  for (const int fd : own_file_descriptors()) {
     const auto family = socket_facts{fd}.address.sin6_family;
-    if (fd <= STDERR_FILENO || (family != AF_INET && family != AF_INET6)) continue;
+    if (family != AF_INET && family != AF_INET6) continue;
     ::fcntl(fd, F_SETFD, FD_CLOEXEC);
     out.sockets_.emplace_back(fd);
   }

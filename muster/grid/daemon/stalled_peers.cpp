@@ -4,12 +4,10 @@
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <chrono>
-#include <filesystem>
 
-#include "muster/config/number_text.hpp"
+#include "muster/grid/daemon/own_files.hpp"
 
 namespace muster::os {
 namespace {
@@ -30,10 +28,8 @@ stalled_peers::stalled_peers() {
 
 void stalled_peers::break_connections() {
   // Ice gives no access to its sockets, and its timeout for closing does not apply to a write that has begun.
-  std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", ignored}) {
-    const auto number = static_cast<int>(config::parse_integer(entry.path().filename().string()).value_or(0));
-    if (number > STDERR_FILENO && has_unacknowledged_bytes(number)) ::shutdown(number, SHUT_RDWR);
+  for (const int fd : own_file_descriptors()) {
+    if (has_unacknowledged_bytes(fd)) ::shutdown(fd, SHUT_RDWR);
   }
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { break_connections(); });
 }

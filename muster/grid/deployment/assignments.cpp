@@ -240,7 +240,10 @@ void assignments::add_server(draft& update, const descriptor::server_entry& serv
   }
   const auto& facts = sessions_.facts_of(server.node);
   const auto owner = grid_.current().owner_of(server.id);
-  auto plan = descriptor::make_plan(server, facts, owner);
+  auto plan = sessions_.origin_of(server.node).certificate.may_run_programs
+                  ? descriptor::make_plan(server, facts, owner)
+                  : fail(errc::permission_denied, "server '{}': the certificate of node '{}' lets it run no programs",
+                         server.id, server.node);
   if (!plan) {
     update.message.dropped.push_back(server.id);
     update.expected.failures.push_back(std::move(plan).error().message);

@@ -13,12 +13,14 @@ namespace muster::deployment {
 /// A node that has a session with this replica and has reported its servers.
 struct active_node final : catalog::counted<active_node> {
   active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load,
-              std::optional<node_protocol::node_condition> in_condition = {}, std::optional<bool> in_runs_programs = {})
+              std::optional<node_protocol::node_condition> in_condition = {}, std::optional<bool> in_runs_programs = {},
+              bool in_may_run_programs = true)
       : facts{std::move(in_facts)},
         address{std::move(in_address)},
         load{in_load},
         condition{std::move(in_condition)},
-        runs_programs{in_runs_programs} {}
+        runs_programs{in_runs_programs},
+        may_run_programs{in_may_run_programs} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
@@ -27,6 +29,7 @@ struct active_node final : catalog::counted<active_node> {
   node_protocol::load_averages load;
   std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
   std::optional<bool> runs_programs;                       ///< a node of release 0.2.0 does not say
+  bool may_run_programs{true};                             ///< by its certificate
 };
 
 struct reported_server final : catalog::counted<reported_server> {
@@ -70,6 +73,9 @@ struct grid_state {
   catalog::named_map<std::string> rivals;      ///< a second process has lately claimed the node's name
   /// By the names of nodes with a session.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
+  /// Likewise: the revocations that each has confirmed. Those that equal `revoked` share it.
+  catalog::named_map<std::shared_ptr<const trust::revocations>> stored_revocations;
+  std::shared_ptr<const trust::revocations> revoked;  ///< this replica's, when a node has last confirmed any
 
   [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
     const auto* found = owned_servers.find(server);

@@ -53,7 +53,7 @@ void grid_state_builder::expect(const std::string& node) {
 }
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
-  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, sanitize_load(node.hello.load)});
+  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load)});
   // A node that refuses this replica calls again and again. Awaiting it each time would hide that it is missing.
   const auto [call, is_first] = unreported_.insert_or_assign(node.name(), shared_.now + shared_.settings.note_lifetime);
   if (is_first) expect(node.name());
@@ -103,6 +103,7 @@ void grid_state_builder::handle_silence(const std::string& node, bool is_silent)
 void grid_state_builder::handle_ended(const std::string& node) {
   const auto entry = nodes_.extract(node);
   current_.missing_changes.erase(node);
+  current_.stored_revocations.erase(node);
   for (const auto& server : entry.mapped().servers) remove_server(server);
   update_node(node);
 }
@@ -117,6 +118,14 @@ void grid_state_builder::handle_missing_changes(const std::string& node, node_pr
   while (kept.size() > shared_.settings.servers_max) kept.erase(kept.begin());
   has_changed_ = true;
   current_.missing_changes.put(node, std::make_shared<const node_protocol::missing_changes>(std::move(missing)));
+}
+
+void grid_state_builder::handle_revocations(const std::string& node, trust::revocations stored) {
+  has_changed_ = true;
+  current_.revoked = shared_.revoked;
+  current_.stored_revocations.put(node, stored == *shared_.revoked
+                                            ? shared_.revoked
+                                            : std::make_shared<const trust::revocations>(std::move(stored)));
 }
 
 void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
@@ -181,8 +190,8 @@ void grid_state_builder::update_node(const std::string& name) {
   auto& node_activities = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
-    const auto record =
-        make_record<active_node>(node.facts, node.address, node.load, node.condition, node.runs_programs);
+    const auto record = make_record<active_node>(node.facts, node.origin.address, node.load, node.condition,
+                                                 node.runs_programs, node.origin.certificate.may_run_programs);
     current_.nodes.set(record);
     if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
       current_.seen_nodes.set(record);

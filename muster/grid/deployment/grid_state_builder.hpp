@@ -33,6 +33,8 @@ class grid_state_builder {
   /// An empty text ends the complaint.
   void handle_complaint(const std::string& node, const std::string& text);
   void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
+  /// The node has stored these.
+  void handle_revocations(const std::string& node, trust::revocations stored);
   void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
   /// A client session has allocated or released the server.
@@ -57,7 +59,7 @@ class grid_state_builder {
  private:
   struct connected_node {
     descriptor::node_facts facts;
-    std::string address;
+    trust::peer origin;
     node_protocol::load_averages load;
     reported_server_map servers{};
     std::optional<node_protocol::node_condition> condition{};

@@ -86,9 +86,10 @@ void node_sessions::open_session(connecting_node node) {
   node_names_[node.link] = name;
   shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
                                                  shared_.settings.session_timeout, status_for(node)});
+  send_revocations(node);
   send_members(node);
   if (shared_.settings.logs_nodes) {
-    shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
+    shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.origin.address));
   }
   const auto it = sessions_.emplace(name, session{.node = std::move(node), .last_heard = shared_.now}).first;
   observer_.on_opened(it->second.node);
@@ -99,7 +100,7 @@ void node_sessions::refuse(const connecting_node& node, error reason) {
     ++shared_.effects.nodes_refused;
     shared_.log(event{severity::warning, "node_refused"}
                     .with("node", node.name().substr(0, facts_bytes_max))
-                    .with("address", node.address)
+                    .with("address", node.origin.address)
                     .with("message", reason.message));
   }
   shared_.send(node.link, node_protocol::refusal{std::move(reason)});
@@ -133,12 +134,12 @@ void node_sessions::handle_pong(const std::string& node) {
   refuse(pending_challenge->second.rival,
          {errc::already_exists,
           fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
-                      node, peer.node.address, peer.node.hello.facts.hostname)});
+                      node, peer.node.origin.address, peer.node.hello.facts.hostname)});
   const auto& rival = pending_challenge->second.rival;
   observer_.on_rival_refused(
       node,
       fmt::format("node '{}' runs on host '{}', and a second one on host '{}' ({}) was refused; give it another name",
-                  node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.address));
+                  node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.origin.address));
   challenges_.erase(pending_challenge);
 }
 
@@ -163,7 +164,7 @@ void node_sessions::ping_all() {
       continue;
     }
     if (peer.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(peer.is_silent, true)) {
-      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", peer.node.address));
+      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", peer.node.origin.address));
       observer_.on_silence_changed(name, /*is_silent=*/true);
     }
     ++peer.missed_pings;
@@ -212,6 +213,15 @@ void node_sessions::broadcast_members() {
 void node_sessions::send_members(const connecting_node& node) {
   if (shared_.replica.members.empty() || node.version() < node_protocol::version_with_members) return;
   shared_.send(node.link, node_protocol::member_list{shared_.replica.members});
+}
+
+void node_sessions::broadcast_revocations() {
+  for (const auto& [name, peer] : sessions_) send_revocations(peer.node);
+}
+
+void node_sessions::send_revocations(const connecting_node& node) {
+  if (!shared_.revoked || node.version() < node_protocol::version_with_revocations) return;
+  shared_.send(node.link, node_protocol::revocation_list{*shared_.revoked});
 }
 
 const descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {

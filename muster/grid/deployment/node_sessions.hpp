@@ -14,7 +14,7 @@ namespace muster::deployment {
 /// A node's `hello`, and where it came from.
 struct connecting_node {
   node_protocol::link_id link;
-  std::string address;
+  trust::peer origin;
   node_protocol::hello hello;
 
   [[nodiscard]] const std::string& name() const noexcept { return hello.facts.name; }
@@ -53,6 +53,7 @@ class node_sessions {
   void send(const std::string& node, node_protocol::to_node message);
   void broadcast_status();
   void broadcast_members();
+  void broadcast_revocations();
   /// Closes the link and ends its session.
   void close_link(node_protocol::link_id link, std::string_view reason);
   void close_all(std::string_view reason);
@@ -61,6 +62,8 @@ class node_sessions {
   [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;
   /// The node must have a session.
   [[nodiscard]] std::uint32_t version_of(const std::string& node) const { return sessions_.at(node).node.version(); }
+  /// The node must have a session.
+  [[nodiscard]] const trust::peer& origin_of(const std::string& node) const { return sessions_.at(node).node.origin; }
   [[nodiscard]] instant next_deadline() const noexcept;
 
  private:
@@ -86,6 +89,7 @@ class node_sessions {
   void open_session(connecting_node node);
   [[nodiscard]] node_protocol::replica_status status_for(const connecting_node& node) const;
   void send_members(const connecting_node& node);
+  void send_revocations(const connecting_node& node);
   void refuse(const connecting_node& node, error reason);
   void forget_link(node_protocol::link_id link, std::string_view reason);
   void end_session(const std::string& node, std::string_view reason);

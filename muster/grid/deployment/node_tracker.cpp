@@ -88,6 +88,11 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
   rollouts_.begin(previous.status.log_position.serial + 1, std::move(affected_nodes));
 }
 
+void node_tracker::set_revocations(const trust::revocations& list) {
+  shared_.revoked = std::make_shared<const trust::revocations>(list);
+  sessions_.broadcast_revocations();
+}
+
 void node_tracker::handle_stop(instant now) {
   shared_.now = now;
   shared_.replica.is_serving = false;
@@ -105,11 +110,11 @@ request_failure node_tracker::stop_failure() const {
 
 // --- Nodes ---
 
-void node_tracker::handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message,
+void node_tracker::handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message,
                                   instant now) {
   shared_.now = now;
   if (auto* hello = std::get_if<node_protocol::hello>(&message)) {
-    sessions_.handle_hello({link, std::move(address), std::move(*hello)});
+    sessions_.handle_hello({link, std::move(origin), std::move(*hello)});
     return;
   }
   const auto node = sessions_.handle_traffic(link);
@@ -131,6 +136,8 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
     grid_.handle_complaint(*node, complaint->text);
   } else if (auto* missing = std::get_if<node_protocol::missing_changes>(&message)) {
     grid_.handle_missing_changes(*node, std::move(*missing));
+  } else if (auto* revocations = std::get_if<node_protocol::revocation_list>(&message)) {
+    handle_revocations(*node, std::move(revocations->entries));
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
     grid_.expect(*node);
     sessions_.close_link(link, "it is being reloaded");
@@ -143,6 +150,13 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
 
 void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
   const bool is_first_report = grid_.current().nodes.find(node) == nullptr;
+  const auto& origin = sessions_.origin_of(node);
+  if (!origin.certificate.may_run_programs) {
+    report.runs_programs = false;
+    report.servers.clear();
+  }
+  // A node that does not say is too old to run none.
+  if (is_first_report) shared_.effects.news.push_back({node, origin, report.runs_programs.value_or(true)});
   if (const auto outcome = grid_.handle_report(node, std::move(report)); !outcome) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);
@@ -152,12 +166,23 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
   }
 }
 
+void node_tracker::handle_revocations(const std::string& node, trust::revocations stored) {
+  if (!shared_.revoked || stored.size() > trust::revocations_max) return;
+  auto further = stored;
+  std::erase_if(further, [&](const auto& entry) { return trust::includes(*shared_.revoked, entry); });
+  if (!further.empty()) shared_.effects.news.push_back({node, sessions_.origin_of(node), {}, std::move(further)});
+  grid_.handle_revocations(node, std::move(stored));
+}
+
 void node_tracker::handle_closed(node_protocol::link_id link, instant now) {
   shared_.now = now;
   sessions_.handle_closed(link);
 }
 
-void node_tracker::on_opened(const connecting_node& node) { grid_.handle_opened(node); }
+void node_tracker::on_opened(const connecting_node& node) {
+  shared_.effects.news.push_back({node.name(), node.origin});
+  grid_.handle_opened(node);
+}
 
 void node_tracker::on_silence_changed(const std::string& node, bool is_silent) {
   shared_.effects.for_agents.push_back(

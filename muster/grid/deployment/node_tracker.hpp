@@ -31,7 +31,9 @@ class node_tracker final : private node_sessions::observer {
   void set_update_style(update_style style) { next_style_ = std::move(style); }
   /// The nodes disable these servers when they get them.
   void set_disabled_by_import(name_set servers) { shared_.disabled_by_import = std::move(servers); }
-  void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
+  /// Call it only where the grid has roles.
+  void set_revocations(const trust::revocations& list);
+  void handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
 
   /// Sends the command to the node. The answer comes in `ready::answers`.
@@ -61,6 +63,7 @@ class node_tracker final : private node_sessions::observer {
 
   void handle_applications_changed(const replica_state& previous);
   void handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report);
+  void handle_revocations(const std::string& node, trust::revocations stored);
   void tick();
   void deliver_request_outcomes();
   [[nodiscard]] request_failure stop_failure() const;

@@ -25,6 +25,14 @@ struct finished_activation {
   duration elapsed{};
 };
 
+/// A node has opened a session, or has said something about itself.
+struct node_news {
+  std::string node;
+  trust::peer origin;
+  std::optional<bool> runs_programs{};
+  trust::revocations revoked{};  ///< those that it has stored, and this replica lacks
+};
+
 /// The effects of the `node_tracker`. The code that calls `poll_ready` must perform them in the order of these
 /// fields, so that the new `grid_state` (this replica's knowledge of nodes and servers) is published before any answer.
 struct ready {
@@ -35,6 +43,7 @@ struct ready {
   std::vector<std::pair<ticket, request_outcome>> answers;   ///< to `handle_request` and `handle_locate`
   std::vector<std::pair<ticket, rollout_outcome>> rollouts;  ///< the answers to `handle_await_applied`
   std::vector<node_protocol::session_event> for_agents;
+  std::vector<node_news> news;
 
   // For metrics.
   std::vector<finished_activation> activations;

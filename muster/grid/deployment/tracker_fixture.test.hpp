@@ -70,7 +70,7 @@ class tracker_fixture : public ::testing::Test {
   }
 
   void send_from(link_number link, wire::to_replica message) {
-    tracker->handle_message(wire::link_id{link}, fmt::format("address {}", link), std::move(message), now);
+    tracker->handle_message(wire::link_id{link}, {fmt::format("address {}", link)}, std::move(message), now);
     poll();
   }
 

@@ -17,9 +17,12 @@ using error_code = boost::system::error_code;
 
 constexpr std::size_t ice_connections_max = 8192;
 constexpr std::size_t ice_read_bytes = 4096;
+/// A larger buffer is freed when its content has gone.
+constexpr std::size_t kept_buffer_bytes_max = 2 * ice_read_bytes;
 /// A client beyond one of these limits loses its connection.
 constexpr std::size_t open_request_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t unsent_bytes_max = std::size_t{16} << 20U;
+constexpr std::chrono::seconds frame_time_max{10};
 
 std::size_t weight_of(const ice_request& request) {
   constexpr std::size_t overhead_bytes = 512;
@@ -34,7 +37,8 @@ std::size_t weight_of(const ice_request& request) {
 
 class ice_connection : public std::enable_shared_from_this<ice_connection> {
  public:
-  ice_connection(tcp::socket socket, ice_port& port) : socket_{std::move(socket)}, port_{port} {
+  ice_connection(tcp::socket socket, ice_port& port)
+      : socket_{std::move(socket)}, port_{port}, share_{port.budget_, [this] { close(); }} {
     error_code ignored;
     caller->endpoint = socket_.remote_endpoint(ignored);
     socket_.set_option(tcp::no_delay{true}, ignored);
@@ -51,6 +55,7 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
     if (request.id == 0 || is_closing_) return;
     append_reply(unsent_, request, answer);
     unsent_.size() > unsent_bytes_max ? close() : write();
+    count_bytes();
   }
 
   void ask_to_close() {
@@ -73,7 +78,24 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
   void close() {
     error_code ignored;
     socket_.close(ignored);
+    frame_timer_.cancel();
+    count_bytes();
     port_.connections_.erase(shared_from_this());
+  }
+
+  void count_bytes() {
+    share_.hold(socket_.is_open() ? input_.size() + open_bytes_ + unsent_.size() + being_sent_.size() : 0);
+  }
+
+  /// The deadline is for a whole frame, so a client cannot extend it by sending a byte now and then.
+  void time_frame(bool is_new_frame) {
+    const bool was_timing = std::exchange(is_timing_, !input_.empty());
+    if (was_timing && !is_timing_) frame_timer_.cancel();
+    if (!is_timing_ || (was_timing && !is_new_frame)) return;
+    frame_timer_.expires_after(frame_time_max);
+    frame_timer_.async_wait([self = shared_from_this()](error_code was_cancelled) {
+      if (!was_cancelled) self->close();
+    });
   }
 
   void read() {
@@ -103,9 +125,13 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
         port_.take_(std::make_shared<ice_call>(std::move(request), shared_from_this()));
       }
     }
+    const bool has_taken_frame = rest.size() != input_.size();
     input_.erase(input_.begin(), input_.end() - std::ssize(rest));
+    if (has_taken_frame && input_.capacity() > kept_buffer_bytes_max) input_.shrink_to_fit();
+    time_frame(has_taken_frame);
     if (open_bytes_ != 0) port_.keep_beating();
-    return true;
+    count_bytes();
+    return socket_.is_open();
   }
 
   void write() {
@@ -113,12 +139,17 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
     being_sent_.swap(unsent_);
     asio::async_write(socket_, asio::buffer(being_sent_), [self = shared_from_this()](error_code failure, std::size_t) {
       self->being_sent_.clear();
+      if (self->being_sent_.capacity() > kept_buffer_bytes_max) self->being_sent_.shrink_to_fit();
       failure ? self->close() : self->write();
+      self->count_bytes();
     });
   }
 
   tcp::socket socket_;
   ice_port& port_;
+  os::port_budget::share share_;
+  asio::steady_timer frame_timer_{socket_.get_executor()};
+  bool is_timing_{false};
   bytes input_;
   bytes being_sent_;
   bytes unsent_;
@@ -134,8 +165,11 @@ void ice_call::answer(const ice_answer& given) {
   if (!std::exchange(is_answered_, true) && connection) connection->reply(request, given);
 }
 
-ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer&)> take)
-    : acceptor_{std::move(acceptor)}, take_{std::move(take)}, connections_max_{ice_connections_max} {
+ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer&)> take, event_log& log)
+    : acceptor_{std::move(acceptor)},
+      take_{std::move(take)},
+      budget_{std::make_shared<os::port_budget>(os::full_port_log{"Muster.Node.Locator.Endpoint", &log})},
+      connections_max_{ice_connections_max} {
   // The servers need files too.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     connections_max_ = std::min<std::size_t>(connections_max_, files.rlim_max / 4);
@@ -148,6 +182,8 @@ void ice_port::accept() {
       const auto& connection = *connections_.insert(std::make_shared<ice_connection>(std::move(socket), *this)).first;
       connection->start();
       if (!acceptor_.is_open()) connection->ask_to_close();
+    } else if (!failure) {
+      budget_->log().write_connections(connections_max_);
     }
     if (!acceptor_.is_open()) return;
     if (!failure) return accept();

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include "muster/grid/daemon/port_budget.hpp"
 #include "muster/grid/local_locator/ice_frames.hpp"
 #include "muster/os/file.hpp"
 
@@ -50,7 +51,7 @@ using call_pointer = std::shared_ptr<ice_call>;
 /// Only the thread that runs the context may call it.
 class ice_port {
  public:
-  ice_port(boost::asio::ip::tcp::acceptor acceptor, std::function<void(const call_pointer&)> take);
+  ice_port(boost::asio::ip::tcp::acceptor acceptor, std::function<void(const call_pointer&)> take, event_log& log);
 
   void start() { accept(); }
   /// Asks all clients to close their connections. Ice then repeats their open requests on new ones, which wait in the
@@ -70,6 +71,7 @@ class ice_port {
   boost::asio::steady_timer heartbeat_timer_{acceptor_.get_executor()};
   bool is_beating_{false};
   const std::function<void(const call_pointer&)> take_;
+  const std::shared_ptr<os::port_budget> budget_;
   std::size_t connections_max_;
   std::set<std::shared_ptr<ice_connection>> connections_;
 };

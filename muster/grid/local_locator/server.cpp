@@ -54,7 +54,7 @@ class threaded_server final : public server {
     const auto& host = options_.wanted.host;
     proxy_ = fmt::format("{}/Locator:tcp -h {} -p {}", options_.instance_name,
                          host.find(':') == host.npos ? host : '"' + host + '"', port_number_);
-    port_.emplace(*std::move(acceptor), std::bind_front(&threaded_server::take, this));
+    port_.emplace(*std::move(acceptor), std::bind_front(&threaded_server::take, this), log_);
     return {};
   }
 

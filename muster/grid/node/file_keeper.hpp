@@ -17,6 +17,8 @@ class file_keeper {
   void note_change() noexcept { is_stored_ = false; }
   /// Whether to call `store` now.
   [[nodiscard]] bool is_due() const noexcept { return !is_stored_ && !ticket_ && shared_.now >= retry_at_; }
+  /// Whether the file has all changes.
+  [[nodiscard]] bool is_settled() const noexcept { return is_stored_ && !ticket_; }
   void store(decltype(host_action::content) action);
   /// Returns false if the action was not that of `store`.
   bool handle(const action_done& done);

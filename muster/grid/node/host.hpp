@@ -52,6 +52,11 @@ struct store_plans {
   bytes content;  ///< encoded `stored_plans`
 };
 
+/// Stores durably which certificates are revoked. This action has no server.
+struct store_revocations {
+  bytes content;  ///< see `trust::encode_revocations`
+};
+
 /// Starts the server's process.
 struct spawn_process {
   shared_plan plan;
@@ -83,7 +88,7 @@ struct host_action {
   std::string server;
   std::uint64_t ticket{0};
   std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration,
-               store_drained, store_grid, store_plans>
+               store_drained, store_grid, store_plans, store_revocations>
       content;
 };
 

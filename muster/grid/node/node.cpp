@@ -81,11 +81,10 @@ void node::receive(link_id link, const node_protocol::refusal& message) {
   handle_stop(shared_.now);
 }
 
-void node::receive(link_id link, const node_protocol::welcome& message) { sessions_.handle(link, message); }
-
-void node::receive(link_id link, const node_protocol::replica_status& message) { sessions_.handle(link, message); }
-
-void node::receive(link_id link, const node_protocol::member_list& message) { sessions_.handle(link, message); }
+template <typename SessionMessage>
+void node::receive(link_id link, const SessionMessage& message) {
+  sessions_.handle(link, message);
+}
 
 void node::receive(link_id link, const node_protocol::ping& message) {
   sessions_.handle(link, message);
@@ -104,6 +103,10 @@ void node::receive(link_id link, node_protocol::server_notice& message) {
   if (!sessions_.is_source(link)) return;
   announced_disabled_ = {message.disabled.begin(), message.disabled.end()};
   for (auto& object : message.objects) shared_.effects.own_objects.push_back(std::move(object));
+}
+
+void node::receive(link_id link, const node_protocol::revocation_list& message) {
+  for (const auto& name : revocations_.take(link, message)) sessions_.close_links_to(name);
 }
 
 void node::receive(link_id link, node_protocol::agent_data& message) {
@@ -270,7 +273,7 @@ void node::pass_to_server(const Input& input, instant now) {
 void node::handle_action_done(const action_done& done, instant now) {
   shared_.now = now;
   host_.note_done(now);
-  if (grid_.handle(done) || plans_.handle(done)) return;
+  if (grid_.handle(done) || plans_.handle(done) || revocations_.handle(done)) return;
   const auto drain = drains_.extract(done.ticket);
   if (!drain) return pass_to_server(done, now);
   const auto& [command, requester] = drain.mapped();
@@ -328,6 +331,7 @@ ready node::poll_ready(instant now) {
   }
   grid_.store();
   plans_.store();
+  revocations_.advance();
   for (const auto& id : dirty_servers_) servers_.at(id).life_cycle.update_adoption_record();
   settle_assignments();
   send_reports();
@@ -418,7 +422,8 @@ instant node::next_deadline() const noexcept {
   if (has_stopped_) return instant_never;
   if (reload_deadline_ != instant_never) return reload_deadline_;
   const auto stuck_at = host_.stuck_at() > shared_.now ? host_.stuck_at() : instant_never;
-  return std::min({sessions_.next_deadline(), plans_.next_deadline(), grid_.next_deadline(), stuck_at,
+  return std::min({sessions_.next_deadline(), plans_.next_deadline(), grid_.next_deadline(),
+                   revocations_.next_deadline(), stuck_at,
                    deadlines_.empty() ? instant_never : deadlines_.begin()->first});
 }
 

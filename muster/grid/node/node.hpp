@@ -11,6 +11,7 @@
 #include "muster/grid/node/host_watch.hpp"
 #include "muster/grid/node/plan_store.hpp"
 #include "muster/grid/node/replica_sessions.hpp"
+#include "muster/grid/node/revocation_store.hpp"
 #include "muster/grid/node/server.hpp"
 
 namespace muster::grid_node {
@@ -96,17 +97,17 @@ class node {
     std::set<std::string> reviewed_servers;
   };
 
+  template <typename SessionMessage>
+  void receive(link_id link, const SessionMessage& message);
   void receive(link_id link, const node_protocol::refusal& message);
-  void receive(link_id link, const node_protocol::welcome& message);
-  void receive(link_id link, const node_protocol::replica_status& message);
   void receive(link_id link, const node_protocol::ping& message);
   void receive(link_id link, node_protocol::assignment& message);
   void receive(link_id link, const node_protocol::request& message);
   void receive(link_id link, const node_protocol::removal_notice& message);
   void receive(link_id link, node_protocol::update_notice& message);
   void receive(link_id link, node_protocol::agent_data& message);
-  void receive(link_id link, const node_protocol::member_list& message);
   void receive(link_id link, node_protocol::server_notice& message);
+  void receive(link_id link, const node_protocol::revocation_list& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& requester);
@@ -130,6 +131,7 @@ class node {
   own_grid grid_{shared_};
   replica_sessions sessions_{shared_, grid_};
   plan_store plans_{shared_};
+  revocation_store revocations_{shared_};
   host_watch host_;
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;

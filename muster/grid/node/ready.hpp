@@ -108,6 +108,8 @@ struct outgoing {
 
 /// The effects that one call of `node::poll_ready` returns. The driver performs them in the order of the members.
 struct ready {
+  /// Set when they have changed. The driver closes and refuses the connections with these certificates.
+  std::optional<trust::revocations> revoked;
   std::vector<event> events;
   /// The host stores them in order with the server's actions. A call that `changes_process` waits for that.
   std::vector<adoption_record> records;

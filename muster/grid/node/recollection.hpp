@@ -16,6 +16,7 @@ struct recollection {
   std::optional<node_protocol::known_grid> grid{};
   std::vector<descriptor::server_plan> plans{};  ///< only those of `grid`
   bool leaves_grid{false};                       ///< the driver must delete the grid's file
+  trust::revocations revoked{};                  ///< the driver fills it in
   std::vector<event> events{};
 };
 

@@ -241,6 +241,14 @@ void replica_sessions::close_all() {
   }
 }
 
+void replica_sessions::close_links_to(const std::string& name) {
+  for (auto& [endpoints, peer] : replicas_) {
+    if (!peer.link || (peer.is_open && peer.name != name)) continue;
+    peer.is_found |= !peer.is_open;
+    close(peer, fmt::format("the certificates of '{}' were revoked", name));
+  }
+}
+
 void replica_sessions::search_soon() {
   search_backoff_.reset();
   search_at_ = std::min(search_at_, shared_.now + retry_delay_first);

@@ -52,6 +52,9 @@ class replica_sessions {
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
   void close_all();
+  /// After a revocation, so that no message counts that such a replica has sent before. Also closes the links that are
+  /// still opening, because their names are not known yet.
+  void close_links_to(const std::string& name);
 
   [[nodiscard]] std::vector<link_id> open_links() const;
   [[nodiscard]] std::vector<replica_contact> contacts() const;

@@ -5,8 +5,10 @@
 namespace muster::registry {
 
 agent_registry::agent_registry(const std::string& replica_name, const config::service_settings& settings,
-                               std::vector<std::string> arbiter_endpoints, roster_file file, const ports& dependencies)
+                               std::vector<std::string> arbiter_endpoints, duration session_timeout, kept_file file,
+                               const ports& dependencies)
     : ports_{dependencies},
+      old_sessions_end_{instant{} + session_timeout},
       hub_{settings, replica_name},
       roster_{settings, std::move(file), ports_.wall_clock_ms, hub_, ports_.log},
       facts_{.arbiter_endpoints = std::move(arbiter_endpoints)} {}

@@ -38,15 +38,14 @@ class agent_registry {
   };
 
   agent_registry(const std::string& replica_name, const config::service_settings& settings,
-                 std::vector<std::string> arbiter_endpoints, roster_file file, const ports& dependencies);
+                 std::vector<std::string> arbiter_endpoints, duration session_timeout, kept_file file,
+                 const ports& dependencies);
 
   /// Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
   /// See `hub::handle_serving`.
-  void handle_serving(bool is_new_grid, instant old_sessions_end) {
-    hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end);
-  }
+  void handle_serving(bool is_new_grid) { hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_); }
   void handle_session(const agents::session_event& happened) { hub_.handle_session(happened, ports_.strand.now()); }
   /// Publishes what the agents have reported in this turn.
   void publish();
@@ -65,6 +64,8 @@ class agent_registry {
   void cancel_calls(agents::link_id link, std::uint64_t id);
 
   const ports ports_;
+  /// When nodes give up the sessions that they had before this machine's boot, at which the strand's clock begins.
+  const instant old_sessions_end_;
   agents::hub hub_;
   roster_keeper roster_;
   agents::grid_facts facts_;

@@ -31,22 +31,23 @@ void run_callback(Callbacks& callbacks, deployment::ticket ticket, Outcome outco
 }  // namespace
 
 node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
-                             deployment::options options, grid_state_observer publish, session_observer for_agents)
+                             deployment::options options, grid_state_observer publish, session_observer for_agents,
+                             news_observer on_news)
     : strand_{strand},
       log_{log},
       metrics_{metrics},
       publish_{std::move(publish)},
       for_agents_{std::move(for_agents)},
+      on_news_{std::move(on_news)},
       tracker_{std::make_unique<deployment::node_tracker>(std::move(options))} {}
 
 node_registry::~node_registry() = default;
 
 // --- Calls from any thread ---
 
-void node_registry::handle_message(node_protocol::link_id link, std::string address,
-                                   node_protocol::to_replica message) {
-  strand_.post([this, link, address = std::move(address), message = std::move(message)]() mutable {
-    tracker_->handle_message(link, std::move(address), std::move(message), strand_.now());
+void node_registry::handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message) {
+  strand_.post([this, link, origin = std::move(origin), message = std::move(message)]() mutable {
+    tracker_->handle_message(link, std::move(origin), std::move(message), strand_.now());
     if (publishes_steps_) perform(tracker_->poll_ready(strand_.now()));
   });
 }
@@ -119,6 +120,8 @@ void node_registry::turn(const std::shared_ptr<const published_state>& state, co
 
 instant node_registry::next_deadline() const noexcept { return tracker_->next_deadline(); }
 
+void node_registry::set_revocations(const trust::revocations& list) { tracker_->set_revocations(list); }
+
 void node_registry::close() {
   tracker_->handle_stop(strand_.now());
   perform(tracker_->poll_ready(strand_.now()));
@@ -133,6 +136,7 @@ void node_registry::perform(deployment::ready effects) {
   for (auto& [ticket, outcome] : effects.answers) run_callback(requests_, ticket, std::move(outcome));
   for (auto& [ticket, outcome] : effects.rollouts) run_callback(rollouts_, ticket, std::move(outcome));
   for (const auto& happened : effects.for_agents) for_agents_(happened);
+  for (const auto& news : effects.news) on_news_(news);
 }
 
 void node_registry::update_metrics(const deployment::ready& effects) {

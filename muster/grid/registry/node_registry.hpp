@@ -21,6 +21,7 @@
 
 namespace muster::deployment {
 class node_tracker;
+struct node_news;
 struct ready;
 }  // namespace muster::deployment
 
@@ -39,20 +40,20 @@ class node_registry {
   using grid_state_observer = std::function<void(const deployment::grid_state&)>;
 
   using session_observer = std::function<void(const node_protocol::session_event&)>;
+  using news_observer = std::function<void(const deployment::node_news&)>;
 
-  /// `publish` is called on the strand with each new state of the nodes and their servers, and `for_agents` with what
-  /// concerns agents.
+  /// `publish` is called on the strand with each new state of the nodes and their servers, `for_agents` with what
+  /// concerns agents, and `on_news` with what nodes say about themselves.
   node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics, deployment::options options,
-                grid_state_observer publish, session_observer for_agents);
+                grid_state_observer publish, session_observer for_agents, news_observer on_news);
   node_registry(const node_registry&) = delete;
   node_registry& operator=(const node_registry&) = delete;
   ~node_registry();
 
   /// Call it once, before the first message. The transport must live until the strand has stopped.
   void attach(node_transport& transport) noexcept { transport_ = &transport; }
-  /// `address` is the node's end of the connection, for logs and error messages. It is used only if `message` is a
-  /// `hello`.
-  void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message);
+  /// `origin` is used only if `message` is a `hello`.
+  void handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message);
   /// An unknown link is ignored.
   void handle_closed(node_protocol::link_id link);
 
@@ -88,6 +89,8 @@ class node_registry {
   /// If enabled, the state of the nodes is published after each message from a node, so that observers miss no
   /// intermediate state. Otherwise it is published at most once per `turn`.
   void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
+  /// Only where the grid has roles. The nodes get them in the next turn.
+  void set_revocations(const trust::revocations& list);
   /// A link that has closed is ignored.
   void send_to_agent(node_protocol::link_id link, const node_protocol::to_node& data) { transport_->send(link, data); }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
@@ -104,6 +107,7 @@ class node_registry {
   metrics::registry_metrics& metrics_;
   grid_state_observer publish_;
   session_observer for_agents_;
+  news_observer on_news_;
   node_transport* transport_{nullptr};
 
   std::unique_ptr<deployment::node_tracker> tracker_;

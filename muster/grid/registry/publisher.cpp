@@ -203,15 +203,19 @@ std::vector<problems::replica_view> publisher::replica_views() const {
   for (auto& view : views) {
     if (view.name != state->master_name) view.driven_rollouts.clear();  // a former master may still await a server
   }
-  if (!state->accepts_changes) return views;
+  if (state->accepts_changes) add_inactive_replicas(views);
+  return views;
+}
+
+void publisher::add_inactive_replicas(std::vector<problems::replica_view>& views) const {
+  using enum problems::replica_presence;
   for (const auto& known : driver_.replica().known_replicas()) {
-    if (known.name == name_ || replicas_->find(known.name) != nullptr) continue;
+    if (std::ranges::count(views, known.name, &problems::replica_view::name) != 0) continue;
     const bool is_connected =
         std::ranges::count(driver_.replica().status().slaves, known.name, &replication::slave_status::name) != 0;
     const auto endpoints = decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{});
     views.push_back({known.name, is_connected ? behind : missing, {.version = endpoints.condition.version}});
   }
-  return views;
 }
 
 std::vector<problems::replica_view> publisher::examined_replicas() const {
@@ -229,6 +233,11 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
   }
   for (const auto& [name, text] : (master != nullptr ? *master : own_endpoints_).disputes) {
     view_of(name, active).dispute = text;
+  }
+  for (const auto& replica : replicas_->replicas) {
+    view_of(replica.published.name, active).ignores_revocations =
+        !own_endpoints_.revoked.empty() && replica.published.name != name_ &&
+        !is_at_least(replica.condition.version, release_with_revocations);
   }
   return views;
 }

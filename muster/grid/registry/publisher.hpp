@@ -62,6 +62,8 @@ class publisher {
   [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
   /// The active replicas and this one. A master adds the other slaves that it remembers.
   [[nodiscard]] std::vector<problems::replica_view> replica_views() const;
+  /// Adds the replicas that this one remembers, unless `views` has them.
+  void add_inactive_replicas(std::vector<problems::replica_view>& views) const;
   /// Fails with `incompatible` unless all other replicas run at least the release `needed`, such as "0.3".
   [[nodiscard]] result<void> check_all_run(const std::string& needed) const;
 

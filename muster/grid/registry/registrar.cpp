@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/grid/registry/node_fallback.hpp"
+#include "muster/grid/registry/registrant.hpp"
 
 namespace muster::registry {
 namespace {
@@ -41,14 +42,20 @@ registrar::registrar(options settings, ports dependencies)
       nodes_{dependencies.nodes},
       peers_{dependencies.peers},
       log_{dependencies.log},
-      audit_{dependencies.audit} {}
+      audit_{dependencies.audit},
+      machines_{dependencies.machines} {}
 
 template <typename Registration>
 void registrar::register_or_forward(Registration registration, registration_done done) {
   auto shared_done = std::make_shared<registration_done>(std::move(done));
   auto posted = strand_.try_post([this, registration = std::move(registration), shared_done]() mutable {
+    if (auto allowed = check_caller(registration); !allowed) return (*shared_done)(std::move(allowed));
     const bool is_master = driver_.replica().own_role() == replication::role::master;
-    if (!is_master) *shared_done = with_node_fallback(registration, publisher_, nodes_, std::move(*shared_done));
+    if (!is_master) {
+      const auto& caller = registration.caller;
+      const auto only_node = caller && is_machine(*caller, machines_) ? caller->name : "";
+      *shared_done = with_node_fallback(registration, only_node, publisher_, nodes_, std::move(*shared_done));
+    }
     if (pass_to_node(registration, *shared_done)) return;
     if (is_master) {
       register_on_master(std::move(registration), std::move(*shared_done));
@@ -97,6 +104,25 @@ void registrar::register_adapter(adapter_registration registration, registration
 
 void registrar::register_process(process_registration registration, registration_done done) {
   register_or_forward(std::move(registration), std::move(done));
+}
+
+registration_outcome registrar::check_caller(const adapter_registration& registration) const {
+  const auto state = publisher_.current();
+  const auto* adapter = state->view.state.find_deployed_adapter(registration.adapter_id);
+  const auto* server = adapter != nullptr ? state->view.state.find_server(adapter->entry.server) : nullptr;
+  if (!registration.caller || server == nullptr) return {};
+  // `pass_to_node` ignores the removal by a server's process on its former node.
+  if (registration.proxy.is_null() && state->nodes.leaving_servers.find(server->id()) != nullptr) return {};
+  return may_speak_for(*registration.caller, server->entry, registration.adapter_id, *state, machines_);
+}
+
+registration_outcome registrar::check_caller(const process_registration& registration) const {
+  const auto state = publisher_.current();
+  const auto* server = state->view.state.find_server(registration.server_id);
+  if (!registration.caller || server == nullptr) return {};
+  auto allowed = may_speak_for(*registration.caller, server->entry, /*adapter=*/{}, *state, machines_);
+  if (!allowed) log_.write(event{severity::warning, "registration_refused"}.with("message", allowed.error().reason));
+  return allowed;
 }
 
 bool registrar::pass_to_node(const adapter_registration& registration, registration_done& done) {
@@ -170,26 +196,24 @@ void registrar::log_refusal(const adapter_registration& registration, const regi
                  .with("message", refusal.reason));
 }
 
-void registrar::handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done) {
+template <typename Registration>
+void registrar::take_forwarded(replication::peer_id from, Registration registration, registration_done done) {
   strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
-    if (driver_.replica().is_active_slave(from)) {
-      if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));
-      return;
+    if (!driver_.replica().is_active_slave(from)) {
+      return done(tl::unexpected<registration_refusal>{
+          {registration_failure::unavailable, "only an active slave of this master may forward a registration"}});
     }
-    done(tl::unexpected<registration_refusal>{
-        {registration_failure::unavailable, "only an active slave of this master may forward a registration"}});
+    if (auto allowed = check_caller(registration); !allowed) return done(std::move(allowed));
+    if (!pass_to_node(registration, done)) register_on_master(std::move(registration), std::move(done));
   });
 }
 
+void registrar::handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done) {
+  take_forwarded(from, std::move(registration), std::move(done));
+}
+
 void registrar::handle_forwarded(replication::peer_id from, process_registration registration, registration_done done) {
-  strand_.post([this, from, registration = std::move(registration), done = std::move(done)]() mutable {
-    if (driver_.replica().is_active_slave(from)) {
-      if (!pass_to_node(registration, done)) register_on_master(registration, done);
-      return;
-    }
-    done(tl::unexpected<registration_refusal>{
-        {registration_failure::unavailable, "only an active slave of this master may forward a registration"}});
-  });
+  take_forwarded(from, std::move(registration), std::move(done));
 }
 
 }  // namespace muster::registry

@@ -11,6 +11,7 @@
 #include "muster/grid/registry/registration.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
 #include "muster/grid/registry/transport.hpp"
+#include "muster/grid/trust/machine_book.hpp"
 
 namespace muster::registry {
 
@@ -35,6 +36,7 @@ class registrar {
     transport& peers;
     event_log& log;
     audit_trail& audit;
+    const trust::machine_book& machines;
   };
 
   registrar(options settings, ports dependencies);
@@ -54,6 +56,9 @@ class registrar {
   /// an application needs `IceGrid.Registry.DynamicRegistration` on the slave as well as on the master.
   [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
   [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
+  /// Succeeds if the grid has no roles, or if no application deploys the adapter or server.
+  [[nodiscard]] registration_outcome check_caller(const adapter_registration& registration) const;
+  [[nodiscard]] registration_outcome check_caller(const process_registration& registration) const;
   /// Returns false, and does not use `done`, if the adapter or server is not part of a deployed application.
   [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
   [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
@@ -63,6 +68,8 @@ class registrar {
   void register_or_forward(Registration registration, registration_done done);
   /// For a refusal that rests on this master's copy; see `service::barrier`.
   void refuse_after_barrier(registration_refusal refusal, registration_done done);
+  template <typename Registration>
+  void take_forwarded(replication::peer_id from, Registration registration, registration_done done);
   void log_refusal(const adapter_registration& registration, const registration_refusal& refusal);
 
   options options_;
@@ -73,6 +80,7 @@ class registrar {
   transport& peers_;
   event_log& log_;
   audit_trail& audit_;
+  const trust::machine_book& machines_;
   std::set<std::string> seen_;
 };
 

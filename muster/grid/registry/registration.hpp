@@ -12,19 +12,27 @@
 
 namespace muster::registry {
 
+/// Who has sent a registration to the first replica.
+struct registrant {
+  std::string name;  ///< in its certificate; empty without one
+  std::string address;
+};
+
 /// A server's request to register one of its adapters, through `Ice::LocatorRegistry`. A null proxy removes the
 /// registration.
 struct adapter_registration {
   std::string adapter_id;
   std::string replica_group_id;  ///< empty if the adapter is in no group
   catalog::encoded_proxy proxy;
-  std::string address{};  ///< the network address of the server, or of the slave that forwards the request
+  std::string address{};               ///< the network address of the server, or of the slave that forwards the request
+  std::optional<registrant> caller{};  ///< only where the grid has roles
 };
 
 /// A server's request to register its `Ice::Process` object: `Ice::LocatorRegistry::setServerProcessProxy`.
 struct process_registration {
   std::string server_id;
   catalog::encoded_proxy process;
+  std::optional<registrant> caller{};  ///< only where the grid has roles
 };
 
 /// Why a registration failed. The server receives the exception named beside the value, or `Ice::UnknownException`

@@ -6,6 +6,8 @@
 
 namespace muster::registry {
 
+inline constexpr std::string_view release_with_revocations = "0.5";
+
 /// Whether the version that a process has announced is the release `needed`, such as "0.3", or a later one. Release
 /// 0.1.0 announces none.
 [[nodiscard]] inline bool is_at_least(const std::string& announced, std::string_view needed) {

@@ -36,7 +36,8 @@ void put_members(byte_writer& out, const replica_endpoints& endpoints) {
   }
   out.size(roster.forgotten.size());
   for (const auto& name : roster.forgotten) out.string(name);
-  if (!endpoints.disputes.empty()) put_texts(out, endpoints.disputes);
+  if (!endpoints.disputes.empty() || !endpoints.revoked.empty()) put_texts(out, endpoints.disputes);
+  if (!endpoints.revoked.empty()) out.blob(trust::encode_revocations(endpoints.revoked));
 }
 
 void get_members(byte_reader& in, replica_endpoints& out) {
@@ -48,6 +49,7 @@ void get_members(byte_reader& in, replica_endpoints& out) {
   }
   for (auto left = in.count(); left != 0 && !in.failed(); --left) out.roster.forgotten.emplace_back(in.string());
   get_texts(in, out.disputes);
+  out.revoked = trust::decode_revocations(in.blob());
 }
 
 }  // namespace
@@ -71,8 +73,8 @@ bytes encode(const replica_endpoints& endpoints) {
     out.u8(endpoints.pauses_removal ? 1 : 0);
     out.string(endpoints.url);
     for (const auto& user : endpoints.rollout_users) out.string(user);
-    const bool has_members =
-        !endpoints.slaves.empty() || endpoints.roster.started_ms != 0 || !endpoints.disputes.empty();
+    const bool has_members = !endpoints.slaves.empty() || endpoints.roster.started_ms != 0 ||
+                             !endpoints.disputes.empty() || !endpoints.revoked.empty();
     if (endpoints.refuses_changes || has_members) out.u8(endpoints.refuses_changes ? 1 : 0);
     if (has_members) put_members(out, endpoints);
   }

@@ -9,6 +9,7 @@
 #include "muster/grid/locator/well_known.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
 #include "muster/grid/services/agents/roster.hpp"
+#include "muster/grid/trust/revocations.hpp"
 
 namespace muster::registry {
 
@@ -31,6 +32,7 @@ struct replica_endpoints {
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
   std::map<std::string, std::string> disputes{};  ///< see `replica::open_disputes`
+  trust::revocations revoked{};                   ///< releases before 0.5.0 send none
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

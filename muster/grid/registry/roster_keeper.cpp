@@ -6,7 +6,7 @@
 
 namespace muster::registry {
 
-roster_keeper::roster_keeper(const config::service_settings& settings, roster_file file,
+roster_keeper::roster_keeper(const config::service_settings& settings, kept_file file,
                              std::function<std::int64_t()> wall_clock_ms, agents::hub& hub, event_log& log)
     : accepts_agents_{settings.accepts_agents},
       file_{std::move(file)},

@@ -6,23 +6,18 @@
 #include <string>
 #include <vector>
 #include "muster/base/event.hpp"
+#include "muster/grid/registry/kept_file.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/services/agents/hub.hpp"
 #include "muster/grid/services/agents/roster.hpp"
 
 namespace muster::registry {
 
-/// Where the roster outlasts the process.
-struct roster_file {
-  bytes content{};  ///< as it was found at the start
-  std::function<result<void>(const bytes&)> save{[](const bytes&) { return result<void>{}; }};
-};
-
 /// Drives the `agents::roster`: passes it what this replica and the others know, and saves it. It belongs to the
 /// replica's strand.
 class roster_keeper {
  public:
-  roster_keeper(const config::service_settings& settings, roster_file file, std::function<std::int64_t()> wall_clock_ms,
+  roster_keeper(const config::service_settings& settings, kept_file file, std::function<std::int64_t()> wall_clock_ms,
                 agents::hub& hub, event_log& log);
 
   /// Call it in each turn.
@@ -37,7 +32,7 @@ class roster_keeper {
 
  private:
   const bool accepts_agents_;
-  const roster_file file_;
+  const kept_file file_;
   const std::function<std::int64_t()> wall_clock_ms_;
   agents::hub& hub_;
   event_log& log_;

@@ -67,9 +67,8 @@ service::service(const service_options& options, const ports& dependencies, std:
              dependencies.metrics,
              options.nodes,
              [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); },
-             [this](const node_protocol::session_event& happened) { agents_.handle_session(happened); }},
-      registrar_{{name_, options.dynamic_registration, options.nodes.is_moving},
-                 {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_}},
+             [this](const node_protocol::session_event& happened) { agents_.handle_session(happened); },
+             [this](const deployment::node_news& news) { trust_.handle_node(news); }},
       sessions_{dependencies.strand, dependencies.metrics, options.sessions},
       allocations_{std::make_unique<allocations>(
           allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)},
@@ -81,15 +80,25 @@ service::service(const service_options& options, const ports& dependencies, std:
       agents_{name_,
               options.services,
               options.arbiter_endpoints,
+              options.nodes.session_timeout,
               dependencies.roster,
               {dependencies.strand, dependencies.log, publisher_, nodes_, waker_, dependencies.wall_clock_ms}},
+      trust_{dependencies.trust,
+             {dependencies.strand, dependencies.log, audit_, publisher_, nodes_, agents_.roster(),
+              dependencies.wall_clock_ms}},
+      registrar_{{name_, options.dynamic_registration, options.nodes.is_moving},
+                 {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_,
+                  trust_.machines()}},
       roles_{{dependencies.strand, driver_, publisher_}, options.nodes.arrival_timeout},
-      accepts_deployments_{options.accepts_deployments},
-      old_sessions_end_{instant{} + options.nodes.session_timeout} {}
+      accepts_deployments_{options.accepts_deployments} {}
 
 service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
+  // The first question to other replicas tells them of these.
+  if (dependencies.trust.enforce) {
+    options.own_endpoints.revoked = trust::decode_revocations(dependencies.trust.revocations.content);
+  }
   options.replication.endpoints = encode(options.own_endpoints);
   options.replication.format_endpoints = format_endpoints;
   options.replication.is_short_of_room = is_short_of_room;
@@ -126,6 +135,7 @@ void service::stop(std::function<void()> done) {
     driver_.replica().handle_stop(strand_.now());
     turn();
     agents_.roster().save();
+    trust_.close();
     is_stopped_ = true;
     done();
   });
@@ -153,13 +163,14 @@ void service::turn() {
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) {
     publisher_.republish();
-    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && !had_database_, old_sessions_end_);
+    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && !had_database_);
   }
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
   // That must hold for the first client too, so this call comes before `on_serving`.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
   follow_services();
+  trust_.turn(now);
   announce_members(now);
   publisher_.update_problems();
   if (starts_serving) {
@@ -170,7 +181,7 @@ void service::turn() {
   audit_.tick(now);
   strand_.wake_at(std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
                             audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
-                            agents_.next_deadline(), roles_.next_deadline()}));
+                            agents_.next_deadline(), roles_.next_deadline(), trust_.next_deadline()}));
 }
 
 void service::follow_role(instant now) {
@@ -222,11 +233,15 @@ void service::announce_members(instant now) {
   const auto& roster = agents_.roster().summary();
   auto disputes = replica.open_disputes(now);
   const auto& announced = publisher_.own_endpoints();
-  if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes) return;
+  if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes &&
+      trust_.revoked() == announced.revoked) {
+    return;
+  }
   auto endpoints = announced;
   endpoints.disputes = std::move(disputes);
   endpoints.slaves = std::move(slaves);
   endpoints.roster = roster;
+  endpoints.revoked = trust_.revoked();
   announce(endpoints);
   strand_.post([] {});  // the next turn sends it
 }
@@ -298,24 +313,6 @@ void service::barrier(change_done done) {
   auto shared_done = std::make_shared<change_done>(std::move(done));
   const auto posted = strand_.try_post([this, shared_done] { driver_.barrier(std::move(*shared_done)); });
   if (!posted) (*shared_done)(fail(posted.error()));
-}
-
-// --- Registrations ---
-
-void service::register_adapter(adapter_registration registration, registration_done done) {
-  registrar_.register_adapter(std::move(registration), std::move(done));
-}
-
-void service::register_process(process_registration registration, registration_done done) {
-  registrar_.register_process(std::move(registration), std::move(done));
-}
-
-void service::handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done) {
-  registrar_.handle_forwarded(from, std::move(registration), std::move(done));
-}
-
-void service::handle_forwarded(replication::peer_id from, process_registration registration, registration_done done) {
-  registrar_.handle_forwarded(from, std::move(registration), std::move(done));
 }
 
 // --- Replicas ---

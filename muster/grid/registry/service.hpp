@@ -22,6 +22,7 @@
 #include "muster/grid/registry/role_keeper.hpp"
 #include "muster/grid/registry/session_registry.hpp"
 #include "muster/grid/registry/transport.hpp"
+#include "muster/grid/registry/trust_keeper.hpp"
 
 namespace muster::registry {
 
@@ -61,8 +62,8 @@ class listener {
 
 /// One replica of the registry. It runs all its components on one strand.
 ///
-/// Any thread may read: `current()` returns an immutable state and never waits. Any thread may call `propose` and the
-/// `register_*` functions. The callback of such a call runs exactly once, usually on the strand, and must not block.
+/// Any thread may read: `current()` returns an immutable state and never waits. Any thread may call `propose`.
+/// Its callback runs exactly once, usually on the strand, and must not block.
 class service {
  public:
   struct ports {
@@ -79,7 +80,8 @@ class service {
     /// Called on the strand when `published_state::services` has changed, or is there for the first time.
     std::function<void()> on_services_changed{[] {}};
     arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
-    roster_file roster{};
+    kept_file roster{};
+    trust_ports trust{};
     /// Called on the strand when the replica has given up its database for another one.
     std::function<void(uuid)> on_other_database{[](uuid) {}};
   };
@@ -113,15 +115,13 @@ class service {
   /// "there is nothing to remove". Fails like `propose`.
   void barrier(change_done done);
 
-  /// Registers a server's adapter or process object. See `registrar`.
-  void register_adapter(adapter_registration registration, registration_done done);
-  void register_process(process_registration registration, registration_done done);
-
   /// See `waker::wake`.
   void start_service(services::wake_request wanted) { waker_.wake(std::move(wanted)); }
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
+  [[nodiscard]] registrar& registrations() noexcept { return registrar_; }
+  [[nodiscard]] trust_keeper& trust() noexcept { return trust_; }
   [[nodiscard]] role_keeper& roles() noexcept { return roles_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   [[nodiscard]] instance_registry& instances() noexcept { return instances_; }
@@ -170,9 +170,6 @@ class service {
   void handle_locator_answer(std::string locator);
   /// A replica of another database has answered at the address of this known replica.
   void forget_replica(replication::replica_info replica);
-  /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
-  void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
-  void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.
   void with_replica(std::function<void(const replication::replica&)> use);
   /// Shuts this process down if `from` is this replica's master.
@@ -189,7 +186,7 @@ class service {
 
   void propose_here(const catalog::change& change, change_done done);
   void follow_services();
-  /// Tells the other replicas which slaves and agents this one misses, and whose data it disputes.
+  /// Tells the other replicas which slaves and agents this one misses, whose data it disputes, and whom it has revoked.
   void announce_members(instant now);
   void follow_role(instant now);
   void publish_batch();
@@ -210,16 +207,15 @@ class service {
   replica_inspections inspections_{name_, strand_, driver_, peers_};
   publisher publisher_;
   node_registry nodes_;
-  registrar registrar_;
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
   instance_registry instances_;
   waker waker_;
   agent_registry agents_;
+  trust_keeper trust_;
+  registrar registrar_;
   role_keeper roles_;
   bool accepts_deployments_;
-  /// When nodes give up the sessions that they had before this machine's boot, at which the strand's clock begins.
-  instant old_sessions_end_;
   std::uint64_t announced_index_{0};  ///< of the services
 
   uuid served_database_;

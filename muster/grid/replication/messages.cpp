@@ -52,4 +52,16 @@ std::optional<std::uint8_t> common_version(version_range left, version_range rig
   return highest;
 }
 
+const self_description* claimed_sender(const message& received) {
+  return std::visit(
+      [](const auto& content) -> const self_description* {
+        if constexpr (requires { content.from.name; }) {
+          return &content.from;
+        } else {
+          return nullptr;
+        }
+      },
+      received);
+}
+
 }  // namespace muster::replication

@@ -237,4 +237,8 @@ struct closed {
 using message = std::variant<describe, description, open, refused, opened, append, appended, snapshot_chunk,
                              snapshot_received, closed>;
 
+/// The sender that a handshake message claims to come from. Null for the other messages: they belong to a session that
+/// began with a handshake.
+[[nodiscard]] const self_description* claimed_sender(const message& received);
+
 }  // namespace muster::replication

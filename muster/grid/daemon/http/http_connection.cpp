@@ -5,9 +5,9 @@
 #include <utility>
 
 #include <fmt/chrono.h>
-#include <boost/json/serialize.hpp>
 
 #include "muster/base/ascii.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/base/utf8.hpp"
 
 namespace muster::os {
@@ -53,7 +53,7 @@ bool take_authority(http_request& request) {
 
 http_response http_error(unsigned status, errc code, std::string_view message) {
   const boost::json::object body{{"error", escape_invalid_utf8(message)}, {"code", to_string(code)}};
-  return {status, "application/json", boost::json::serialize(body) + '\n'};
+  return {status, "application/json", serialize_json(body) + '\n'};
 }
 
 std::string head_of(const http_response& response, bool keeps_open, std::optional<std::size_t> length) {
@@ -71,7 +71,10 @@ std::string head_of(const http_response& response, bool keeps_open, std::optiona
 http_connection::http_connection(http_socket::tcp::socket socket, pool& owner)
     : pool_{owner},
       socket_{std::move(socket), owner.tls ? &*owner.tls : nullptr},
-      timer_{socket_.plain().get_executor(), time_point::max()} {}
+      timer_{socket_.plain().get_executor(), time_point::max()},
+      body_share_{owner.budget, [this] {
+                    respond(http_error(503, errc::limit_exceeded, "too many large requests are under way; try again"));
+                  }} {}
 
 void http_connection::start(std::chrono::milliseconds timeout) {
   namespace ip = boost::asio::ip;
@@ -105,6 +108,7 @@ void http_connection::close() {
   socket_.plain().close(ignored);
   timer_.cancel();
   release_body();
+  body_share_.hold(0);
   pool_.open.erase(self);
 }
 
@@ -169,14 +173,24 @@ void http_connection::parse() {
   if (failure && failure != http::error::need_more) return refuse(failure);
   if (!is_complete()) {
     if (input_.size() > pool_.options.header_bytes_max) return refuse(http::error::header_limit);  // of a chunk
+    if (phase_ == phase::body) body_share_.hold(parser_->get().body().size() + body_read_bytes);
     return read_more();
   }
   clear_timeout();
   if (std::exchange(phase_, phase::waiting) == phase::header) return hand_over_header();
-  std::exchange(use_body_, {})(std::move(parser_->get().body()));
+  auto body = std::move(parser_->get().body());
+  release_input();
+  std::exchange(use_body_, {})(std::move(body));
+}
+
+void http_connection::release_input() {
+  std::string{}.swap(parser_->get().body());
+  body_share_.hold(0);
+  if (!is_reading_ && input_.capacity() >= body_read_bytes) input_.shrink_to_fit();
 }
 
 void http_connection::read_more() {
+  if (phase_ >= phase::responding) return;  // the request has been evicted
   if (pool_.handed_over && is_idle()) {
     if (pool_.tls && has_had_request_) close_after(last_request_wait);
     if (!pool_.tls) {
@@ -186,9 +200,12 @@ void http_connection::read_more() {
     }
   }
   const auto room = input_.prepare(phase_ == phase::header ? header_read_bytes : body_read_bytes);
+  is_reading_ = true;
   socket_.read_some(room, [self = shared_from_this()](boost::system::error_code failure, std::size_t size) {
+    self->is_reading_ = false;
     const bool has_failed = failure && failure != boost::asio::error::operation_aborted;
     if (has_failed || self->phase_ == phase::closed) return self->close();
+    if (self->phase_ >= phase::responding) return self->phase_ == phase::draining ? self->drain() : void();
     self->input_.commit(size);
     self->parse();
   });
@@ -262,7 +279,7 @@ void http_connection::respond(http_response response) {
   // After a body that was not read, the next request cannot be found.
   keeps_open_ =
       phase_ == phase::waiting && parser_->is_done() && parser_->keep_alive() && !(pool_.handed_over && pool_.tls);
-  phase_ = phase::responding;
+  if (std::exchange(phase_, phase::responding) == phase::body) release_input();
   send({head_of(response, keeps_open_, body->size()), parser_->get().method() == http::verb::head ? nullptr : body});
 }
 
@@ -320,16 +337,16 @@ void http_connection::on_all_written() {
   phase_ = phase::draining;
   boost::system::error_code ignored;
   socket_.plain().shutdown(http_socket::tcp::socket::shutdown_send, ignored);
-  drain(4 * pool_.options.body_bytes_max);
+  if (!is_reading_) drain();
 }
 
 /// Discards input until the client closes the connection or has sent `bytes_left` bytes. Closing a socket that has
 /// unread bytes would cause a TCP reset, and the client might lose the response.
 void http_connection::drain(std::size_t bytes_left) {
-  input_.clear();
-  socket_.read_some(
-      input_.prepare(std::min(bytes_left, small_response_bytes)),
-      then([this, bytes_left](std::size_t size) { size < bytes_left ? drain(bytes_left - size) : close(); }));
+  input_ = boost::beast::flat_buffer{};
+  socket_.read_some(boost::asio::buffer(pool_.discarded_input, bytes_left), then([this, bytes_left](std::size_t size) {
+                      size < bytes_left ? drain(bytes_left - size) : close();
+                    }));
 }
 
 }  // namespace muster::os

@@ -32,6 +32,8 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
     std::function<void(http_connection&, http_request)> on_request;
     std::optional<boost::asio::ssl::context> tls{};
     std::set<std::shared_ptr<http_connection>> open{};
+    std::shared_ptr<port_budget> budget{std::make_shared<port_budget>(options.log, options.unfinished_bytes_max)};
+    std::vector<char> discarded_input = std::vector<char>(std::size_t{32} << 10U);
     std::size_t unsent_bytes{0};
     std::map<const std::string*, std::size_t> senders_of_body{};  ///< a shared body counts once
     /// Set once the server hands over. A connection without TLS leaves its socket here when it awaits a request.
@@ -71,6 +73,8 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   void clear_timeout() { deadline_ = time_point::max(); }
   void await_deadline();
   void release_body();
+  /// Frees the memory that reading the request's body has taken.
+  void release_input();
   [[nodiscard]] std::string_view unparsed() const {
     return {static_cast<const char*>(input_.data().data()), input_.size()};
   }
@@ -85,6 +89,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   void send(piece text);
   void write_from(std::size_t offset);
   void on_all_written();
+  void drain() { drain(4 * pool_.options.body_bytes_max); }
   void drain(std::size_t bytes_left);
 
   pool& pool_;
@@ -97,7 +102,9 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   boost::beast::flat_buffer input_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   std::function<void(std::string)> use_body_;
+  port_budget::share body_share_;
   std::size_t parsed_bytes_{0};
+  bool is_reading_{false};  ///< into `input_`; that outlasts the request if the budget evicts it
   bool keeps_open_{false};
   bool has_had_request_{false};
   std::list<piece> output_;  ///< the first is being written

@@ -221,8 +221,9 @@ class http_server::loop {
     }
     if (pool_.open.size() < pool_.options.connections_max) {
       start_connection(std::move(socket));
-    } else if (!pool_.tls) {
-      refuse_connection(socket);
+    } else {
+      pool_.budget->log().write_connections(pool_.options.connections_max);
+      if (!pool_.tls) refuse_connection(socket);
     }
     accept();
   }

@@ -11,6 +11,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/http/http_exchange.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
+#include "muster/grid/daemon/port_budget.hpp"
 
 struct ssl_ctx_st;
 
@@ -30,10 +31,12 @@ struct http_options {
   /// If set, the server speaks TLS with a copy of this context's certificate, chain and key.
   ssl_ctx_st* certificate{nullptr};
   passed_sockets* inherited{nullptr};  ///< the server takes those with its address when it starts
+  full_port_log log{};
   /// The server also leaves a quarter of the process's hard limit of open files to others.
   std::size_t connections_max{16'384};
   std::size_t header_bytes_max{8192};
   std::size_t body_bytes_max{std::size_t{16} << 20U};
+  std::size_t unfinished_bytes_max{port_budget::usual_bytes_max};  ///< of all bodies that are being read
   /// The events that may wait behind the one that a stream is writing. A slower reader is dropped.
   std::size_t backlog_bytes_max{std::size_t{4} << 20U};
   /// While the unsent responses of all connections exceed this, a large one is replaced by 503.

@@ -114,6 +114,8 @@ void remove_token(const call& asked);
 void list_nodes(const call& asked);
 void describe_node(const call& asked);
 void forget_node(const call& asked);
+void revoke_node(const call& asked);
+void list_revocations(const call& asked);
 void drain_node(const call& asked);
 void resume_node(const call& asked);
 // server_routes.cpp

@@ -52,7 +52,7 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
   auto& admin = *asked.replica.administration;
   const auto& caller = asked.caller;
   const auto register_adapter = [&](registry::adapter_registration registration) {
-    asked.replica.service.register_adapter(std::move(registration), [asked, done](const auto& outcome) {
+    asked.replica.service.registrations().register_adapter(std::move(registration), [asked, done](const auto& outcome) {
       outcome ? done({}) : asked.refuse({errc::conflict, outcome.error().reason});
     });
   };

@@ -1,5 +1,7 @@
+#include <array>
 #include <cmath>
 
+#include "muster/config/number_text.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
 namespace muster::api {
@@ -44,6 +46,27 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
   return out;
 }
 
+json::object summarise_revocation(const std::string& name, std::int64_t until_ms) {
+  return {{"name", text(name)}, {"until", to_time_text(until_ms)}, {"until_ms", until_ms}};
+}
+
+json::object describe_revocation(const std::string& name, const registry::revocation_report& report) {
+  constexpr std::array reasons{"unconfirmed", "absent", "too_old"};
+  auto out = summarise_revocation(name, report.until_ms);
+  out["known"] = report.is_known;
+  out["was_server"] = report.was_server;
+  auto& programs = out["programs"].emplace_array();
+  for (const auto& [application, server] : report.programs) {
+    programs.emplace_back(json::object{{"application", text(application)}, {"server", text(server)}});
+  }
+  auto& pending = out["pending"].emplace_array();
+  for (const auto& one : report.pending) {
+    pending.emplace_back(json::object{
+        {"kind", one.kind}, {"name", text(one.name)}, {"reason", reasons.at(static_cast<std::size_t>(one.cause))}});
+  }
+  return out;
+}
+
 }  // namespace
 
 json::array nodes_of(const call& asked) {
@@ -72,6 +95,24 @@ void describe_node(const call& asked) {
 
 void forget_node(const call& asked) {
   asked.replica.administration->forget_agent(asked.caller, asked.name, asked.then(list_nodes));
+}
+
+void revoke_node(const call& asked) {
+  const auto until_ms = config::parse_integer(asked.parameter("until"));
+  if (!until_ms && asked.target.parameters.contains("until")) {
+    return asked.refuse({errc::invalid_argument, "the parameter 'until' must be a time in milliseconds since 1970"});
+  }
+  asked.replica.service.trust().revoke(asked.caller, asked.name, until_ms, [asked](const auto& report) {
+    report ? asked.answer(describe_revocation(asked.name, *report)) : asked.refuse(report.error());
+  });
+}
+
+void list_revocations(const call& asked) {
+  json::array out;
+  if (const auto* own = asked.state->replicas->find(asked.replica.settings.replica_name)) {
+    for (const auto& [name, until_ms] : own->revoked) out.emplace_back(summarise_revocation(name, until_ms));
+  }
+  asked.answer(out);
 }
 
 void drain_node(const call& asked) {

@@ -50,6 +50,8 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/nodes", for_readers, list_nodes},
     {"GET", "/api/v1/nodes/*", for_readers, describe_node},
     {"DELETE", "/api/v1/nodes/*", {right::admin, route_kind::change, "0.4"}, forget_node},
+    {"POST", "/api/v1/nodes/*/revoke", {right::admin, route_kind::promotion, "0.5"}, revoke_node, {"until"}},
+    {"GET", "/api/v1/revocations", for_readers, list_revocations},
     {"POST", "/api/v1/nodes/*/drain", for_admins, drain_node, {"delay", "force"}},
     {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
     {"GET", "/api/v1/servers", for_readers, list_servers, {"id", "node", "app", "group"}},

@@ -9,6 +9,7 @@
 
 #include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
+#include "muster/grid/ice/trust/login_guard.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
 namespace muster::ice {
@@ -96,10 +97,9 @@ bool logs_in_by_certificate(Ice::Properties& properties) {
   return properties.getPropertyAsInt("IceGridAdmin.AuthenticateUsingSSL") > 0;
 }
 
-std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::RegistryPrx& registry_proxy,
+std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const std::shared_ptr<Ice::ObjectPrx>& checked,
                                                                Ice::Properties& properties) {
-  // A password should not travel in the clear if the registry has a secure endpoint.
-  const auto registry = registry_proxy.ice_preferSecure(true)->ice_invocationTimeout(admin_request_timeout_ms);
+  const auto registry = Ice::uncheckedCast<IceGrid::RegistryPrx>(checked);
   const auto session =
       logs_in_by_certificate(properties)
           ? registry->createAdminSessionFromSecureConnection()
@@ -132,7 +132,12 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
                               ? find_master_or(*locator, replica)
                               : find_registry_object(*locator, replica == "Master" ? "" : replica);
     if (!registry) return fail(errc::unavailable, "{} cannot be reached: the locator does not know it", peer);
-    admin_client client{create_admin_session(*registry, *communicator->getProperties())};
+    login_guard guard{*communicator};
+    guard.note_locator(*locator);
+    // A password should not travel in the clear if the registry has a secure endpoint.
+    const auto checked = guard.check(registry->ice_preferSecure(true)->ice_invocationTimeout(admin_request_timeout_ms));
+    if (!checked) return fail(checked.error());
+    admin_client client{create_admin_session(*checked, *communicator->getProperties())};
     client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);
     // A registry serves the objects of a session only on the session's connection.
     if (const auto connection = client.session_->ice_getCachedConnection()) {

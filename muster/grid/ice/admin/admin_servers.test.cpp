@@ -36,7 +36,7 @@ class fake_node final : public registry::node_transport {
     send_to_replica(protocol::report{});
   }
   void disconnect() { replica_->handle_closed(link); }
-  void send_to_replica(protocol::to_replica message) { replica_->handle_message(link, "box:1", std::move(message)); }
+  void send_to_replica(protocol::to_replica message) { replica_->handle_message(link, {"box:1"}, std::move(message)); }
 
   /// Waits for the next message of this type, and skips messages of other types.
   template <typename Message>

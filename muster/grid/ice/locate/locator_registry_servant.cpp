@@ -1,6 +1,7 @@
 #include "muster/grid/ice/locate/locator_registry_servant.hpp"
 
 #include "muster/grid/ice/locate/registration_exceptions.hpp"
+#include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/locator/requests.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
@@ -33,7 +34,7 @@ void locator_registry_servant::ice_invokeAsync(std::pair<const Ice::Byte*, const
   }
   if (current.operation == "setServerProcessProxy") {
     // The parameters, a server's id and a proxy, are encoded like an adapter's registration.
-    set_process(unwrap(locator::read_adapter_registration(params)), std::move(response), std::move(error));
+    set_process(unwrap(locator::read_adapter_registration(params)), current, std::move(response), std::move(error));
     return;
   }
   bytes reply;
@@ -46,11 +47,17 @@ void locator_registry_servant::set_adapter(const locator::request<locator::adapt
                                            response_callback response, exception_callback error) {
   registry::adapter_registration registration{std::string{request.params.adapter_id},
                                               std::string{request.params.replica_group_id}, request.params.proxy,
-                                              remote_address(current.con)};
+                                              remote_address(current.con), caller_of(current)};
   const bool is_removal = registration.proxy.is_null();
   auto done = make_reply_callback(request.version, kind, is_removal, std::move(response), std::move(error));
   if (logs_registrations_) done = with_logging(registration, std::move(done));
-  service_.register_adapter(std::move(registration), std::move(done));
+  service_.registrations().register_adapter(std::move(registration), std::move(done));
+}
+
+std::optional<registry::registrant> locator_registry_servant::caller_of(const Ice::Current& current) const {
+  if (!requires_roles_) return std::nullopt;
+  auto peer = peer_of(current.con);
+  return registry::registrant{std::move(peer.certificate.name), std::move(peer.address)};
 }
 
 registry::registration_done locator_registry_servant::with_logging(const registry::adapter_registration& registration,
@@ -67,11 +74,13 @@ registry::registration_done locator_registry_servant::with_logging(const registr
 }
 
 void locator_registry_servant::set_process(const locator::request<locator::adapter_registration>& request,
-                                           response_callback response, exception_callback error) {
-  registry::process_registration registration{std::string{request.params.adapter_id}, request.params.proxy};
-  service_.register_process(std::move(registration),
-                            make_reply_callback(request.version, registration_kind::server_process,
-                                                /*is_removal=*/false, std::move(response), std::move(error)));
+                                           const Ice::Current& current, response_callback response,
+                                           exception_callback error) {
+  registry::process_registration registration{std::string{request.params.adapter_id}, request.params.proxy,
+                                              caller_of(current)};
+  service_.registrations().register_process(
+      std::move(registration), make_reply_callback(request.version, registration_kind::server_process,
+                                                   /*is_removal=*/false, std::move(response), std::move(error)));
 }
 
 registry::registration_done locator_registry_servant::make_reply_callback(locator::encoding version,

@@ -18,10 +18,13 @@ namespace muster::ice {
 /// once it is on disk and every caught-up replica has it. If a registration is refused, the answer gives the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
-  /// `logs_registrations`: whether to log successful registrations of adapters. `service` always logs refused ones.
   locator_registry_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
-                           bool logs_registrations)
-      : service_{service}, metrics_{metrics}, log_{log}, logs_registrations_{logs_registrations} {}
+                           const config::registry_settings& settings)
+      : service_{service},
+        metrics_{metrics},
+        log_{log},
+        logs_registrations_{settings.trace.locator > 1 || settings.trace.adapter > 0},
+        requires_roles_{settings.requires_roles} {}
 
   /// The `bool` is true for a normal reply, and false for a user exception.
   using response_callback = std::function<void(bool, const std::pair<const Ice::Byte*, const Ice::Byte*>&)>;
@@ -35,8 +38,9 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
                    const Ice::Current& current, response_callback response, exception_callback error);
   /// Handles `setServerProcessProxy`. Its parameters are encoded like an adapter's registration, so
   /// `request.params.adapter_id` holds the server's id.
-  void set_process(const locator::request<locator::adapter_registration>& request, response_callback response,
-                   exception_callback error);
+  void set_process(const locator::request<locator::adapter_registration>& request, const Ice::Current& current,
+                   response_callback response, exception_callback error);
+  [[nodiscard]] std::optional<registry::registrant> caller_of(const Ice::Current& current) const;
   /// A callback that logs a successful registration, and then calls `done`.
   [[nodiscard]] registry::registration_done with_logging(const registry::adapter_registration& registration,
                                                          registry::registration_done done);
@@ -48,7 +52,8 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
   registry::service& service_;
   metrics::registry_metrics& metrics_;
   event_log& log_;
-  const bool logs_registrations_;
+  const bool logs_registrations_;  ///< also the successful ones; `service` always logs refused ones
+  const bool requires_roles_;
   const object_types types_{"::Ice::LocatorRegistry"};
 };
 

@@ -51,7 +51,7 @@ struct replica_with_node {
   }
 
   void send_as_node(node_protocol::to_replica message) {
-    replica.service().nodes().handle_message(node_protocol::link_id{1}, "test", std::move(message));
+    replica.service().nodes().handle_message(node_protocol::link_id{1}, {"test"}, std::move(message));
   }
 
   void report_active() {

@@ -62,7 +62,14 @@ result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& nam
   if (!is_enabled) return nullptr;
   const auto property = name + ".Endpoints";
   try {
-    return communicator_->createObjectAdapter(name);
+    auto adapter = communicator_->createObjectAdapter(name);
+    for (const auto& endpoint : adapter->getEndpoints()) {
+      for (auto layer = endpoint->getInfo(); layer; layer = layer->underlying) {
+        const auto tcp = std::dynamic_pointer_cast<Ice::TCPEndpointInfo>(layer);
+        if (tcp) port_watch_.add(property, static_cast<std::uint16_t>(tcp->port));
+      }
+    }
+    return adapter;
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "cannot listen at {}={}: {}", property,
                 communicator_->getProperties()->getProperty(property), to_text(std::current_exception()));
@@ -246,8 +253,7 @@ void registry_host::add_own_servants() {
   client_->add(for_both_grids(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1)),
                {"Query", instance});
   client_->add(std::make_shared<finder_servant>(*service_), {"LocatorFinder", "Ice"});
-  const auto registry = std::make_shared<locator_registry_servant>(
-      *service_, metrics_, log_, settings.trace.locator > 1 || settings.trace.adapter > 0);
+  const auto registry = std::make_shared<locator_registry_servant>(*service_, metrics_, log_, settings);
   server_->add(icegrid != nullptr ? with_icegrid_registrations(registry, *icegrid, *service_) : registry,
                {"LocatorRegistry", instance});
 }

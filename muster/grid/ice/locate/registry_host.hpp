@@ -16,6 +16,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
+#include "muster/grid/daemon/port_watch.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/locate/old_grid.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
@@ -137,6 +138,7 @@ class registry_host final : public registry::listener {
   const callbacks callbacks_;
   registry::service* service_{nullptr};
 
+  os::port_watch port_watch_{log_};
   Ice::ObjectAdapterPtr internal_;
   Ice::ObjectAdapterPtr founding_;  ///< only the background thread uses it
 

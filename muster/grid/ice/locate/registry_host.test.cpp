@@ -72,8 +72,8 @@ class registry_host : public ::testing::Test {
         done.at(index).set_value(outcome.has_value());
       };
     };
-    replica_.service().register_adapter(std::move(first), report_to(0));
-    replica_.service().register_adapter(std::move(second), report_to(1));
+    replica_.service().registrations().register_adapter(std::move(first), report_to(0));
+    replica_.service().registrations().register_adapter(std::move(second), report_to(1));
     both_queued.set_value();
     for (auto& outcome : done) EXPECT_TRUE(outcome.get_future().get());
   }

@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/remote_address.hpp"
@@ -37,19 +38,19 @@ void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPt
                    .with("message", message.error().message));
     return close(link);
   }
-  std::string address;
+  trust::peer origin;
   if (const auto* hello = std::get_if<node_protocol::hello>(&*message)) {
-    address = remote_address(connection);
+    origin = peer_of(connection);
     if (const auto trusted = check_certificate(connection, hello->facts.name); !trusted) {
       log_.write(event{severity::error, "node_certificate_refused"}
                      .with("node", hello->facts.name)
-                     .with("address", address)
+                     .with("address", origin.address)
                      .with("message", trusted.error().message));
       send(link, node_protocol::refusal{trusted.error()});
       return close(link);
     }
   }
-  nodes_.handle_message(link, std::move(address), *std::move(message));
+  nodes_.handle_message(link, std::move(origin), *std::move(message));
 }
 
 result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const {

@@ -39,6 +39,15 @@ std::exception_ptr to_slice(const registry::registration_refusal& refusal) {
   return std::make_exception_ptr(Muster::RegistrationRefused{to_slice_failure(refusal.failure), refusal.reason});
 }
 
+Ice::Context to_context(const std::optional<registry::registrant>& caller) {
+  return caller ? Ice::Context{{"caller", caller->name}, {"address", caller->address}} : Ice::Context{};
+}
+
+std::optional<registry::registrant> to_registrant(const Ice::Context& context) {
+  if (!context.contains("caller") || !context.contains("address")) return std::nullopt;
+  return registry::registrant{context.at("caller"), context.at("address")};
+}
+
 registry::registration_outcome to_outcome(const std::exception_ptr& exception) {
   using registry::registration_failure;
   const auto refuse = [](registration_failure failure, std::string reason) {

@@ -1,6 +1,9 @@
 #pragma once
 
 #include <exception>
+#include <optional>
+
+#include <Ice/Current.h>
 
 #include "muster/grid/registry/registration.hpp"
 
@@ -13,5 +16,9 @@ namespace muster::ice {
 [[nodiscard]] std::exception_ptr to_slice(const registry::registration_refusal& refusal);
 /// The outcome that the slave reports if the forwarded request fails with `exception`.
 [[nodiscard]] registry::registration_outcome to_outcome(const std::exception_ptr& exception);
+
+/// The operations have no parameter for the caller, so it travels in their context. An older master ignores it.
+[[nodiscard]] Ice::Context to_context(const std::optional<registry::registrant>& caller);
+[[nodiscard]] std::optional<registry::registrant> to_registrant(const Ice::Context& context);
 
 }  // namespace muster::ice

@@ -39,7 +39,7 @@ void replica_servant::setAdapterAsync(std::string adapter_id, std::string replic
       direct_proxy,
       [&](catalog::encoded_proxy proxy) {
         return registry::adapter_registration{std::move(adapter_id), std::move(replica_group_id), std::move(proxy),
-                                              remote_address(current.con)};
+                                              remote_address(current.con), to_registrant(current.ctx)};
       },
       std::move(response), std::move(exception), current);
 }
@@ -50,7 +50,7 @@ void replica_servant::setServerProcessAsync(std::string server_id, byte_range pr
   handle_registration(
       process,
       [&](catalog::encoded_proxy proxy) {
-        return registry::process_registration{std::move(server_id), std::move(proxy)};
+        return registry::process_registration{std::move(server_id), std::move(proxy), to_registrant(current.ctx)};
       },
       std::move(response), std::move(exception), current);
 }
@@ -71,8 +71,8 @@ void replica_servant::handle_registration(const byte_range& encoded, const MakeR
     exception(to_slice({registry::registration_failure::unavailable, proxy.error().message}));
     return;
   }
-  transport->service().handle_forwarded(link->id(), make_registration(std::move(*proxy)),
-                                        make_reply_callback(std::move(response), std::move(exception)));
+  transport->service().registrations().handle_forwarded(link->id(), make_registration(std::move(*proxy)),
+                                                        make_reply_callback(std::move(response), std::move(exception)));
 }
 
 void replica_servant::shutdownAsync(std::function<void()> response, std::function<void(std::exception_ptr)>,

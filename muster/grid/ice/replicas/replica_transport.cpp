@@ -10,6 +10,7 @@
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
+#include "muster/grid/ice/trust/peer.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 
@@ -24,18 +25,12 @@ bool is_closed(const Ice::ConnectionPtr& connection) {
   }
 }
 
-// The sender that a handshake message claims to come from. Null for the other messages: they belong to a session that
-// began with a handshake.
-const replication::self_description* claimed_sender(const replication::message& message) {
-  return std::visit(
-      [](const auto& content) -> const replication::self_description* {
-        if constexpr (requires { content.from.name; }) {
-          return &content.from;
-        } else {
-          return nullptr;
-        }
-      },
-      message);
+bool is_incoming(const Ice::ConnectionPtr& connection) {
+  try {
+    return connection->getInfo()->incoming;
+  } catch (const Ice::LocalException&) {
+    return false;
+  }
 }
 
 }  // namespace
@@ -97,7 +92,8 @@ void replica_transport::forward(replication::peer_id master, registry::adapter_r
   forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
     const auto content = registration.proxy.content();
     remote->setAdapterAsync(registration.adapter_id, registration.replica_group_id, to_range(content),
-                            std::move(on_reply), std::move(on_failure));
+                            std::move(on_reply), std::move(on_failure), /*sent=*/nullptr,
+                            to_context(registration.caller));
   });
 }
 
@@ -105,8 +101,8 @@ void replica_transport::forward(replication::peer_id master, registry::process_r
                                 registry::registration_done done) {
   forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
     const auto content = registration.process.content();
-    remote->setServerProcessAsync(registration.server_id, to_range(content), std::move(on_reply),
-                                  std::move(on_failure));
+    remote->setServerProcessAsync(registration.server_id, to_range(content), std::move(on_reply), std::move(on_failure),
+                                  /*sent=*/nullptr, to_context(registration.caller));
   });
 }
 
@@ -224,11 +220,17 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
 }
 
 bool replica_transport::accepts_sender(replica_link& link, const replication::message& message) {
-  const auto* sender = claimed_sender(message);
+  const auto* sender = replication::claimed_sender(message);
   if (sender == nullptr) return true;
   if (is_closed(link.connection())) return false;
+  auto origin = peer_of(link.connection());
+  // A machine may call from another address than it listens at, and must not seem to move back and forth.
+  if (!is_incoming(link.connection())) origin.address.clear();
   const auto problem = certificate_problem(link.connection(), *sender);
-  if (!problem) return true;
+  if (!problem) {
+    service_->trust().handle_replica(origin, *sender);
+    return true;
+  }
   const auto& reason = *problem;
   log_.write(
       event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
@@ -272,7 +274,11 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     link->close();
     return;
   }
-  if (!*message) return;
+  if (!*message) {
+    // Otherwise a stranger could make this replica hold the beginning of a large message for ever.
+    if (requires_roles_ && !check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt)) link->close();
+    return;
+  }
   if (!accepts_sender(*link, **message)) {
     link->close();
     return;

@@ -75,9 +75,11 @@ environment environment::without(std::initializer_list<std::string_view> names) 
   return out;
 }
 
-environment environment::without_secrets() const {
-  return without({"MUSTER_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE", "CREDENTIALS_DIRECTORY"});
+environment environment::without_tokens() const {
+  return without({"MUSTER_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE"});
 }
+
+environment environment::without_secrets() const { return without_tokens().without({"CREDENTIALS_DIRECTORY"}); }
 
 environment environment::without_user() const {
   return without({"HOME", "USER", "LOGNAME", "SHELL", "MAIL", "SUDO_", "SSH_", "XAUTHORITY", "DBUS_SESSION_BUS_ADDRESS",

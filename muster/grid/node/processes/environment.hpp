@@ -26,7 +26,9 @@ class environment {
   /// and so does a `$` that no name follows, except at the end.
   [[nodiscard]] environment with_changes(std::span<const std::string> changes, values kind = values::expanded) const;
 
-  /// A copy without Muster's secrets.
+  /// A copy without the variables from which commands take a token.
+  [[nodiscard]] environment without_tokens() const;
+  /// Like `without_tokens`, and also without the path of the credentials that systemd has given to this process.
   [[nodiscard]] environment without_secrets() const;
   /// A copy without the variables that describe this process's user and its session, such as HOME and XDG_RUNTIME_DIR.
   [[nodiscard]] environment without_user() const;

@@ -3,12 +3,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
-#include <map>
 #include <sstream>
 #include <utility>
 
@@ -20,35 +20,73 @@
 namespace muster::os {
 namespace {
 
-/// The keys are the targets of the links in /proc/<pid>/fd, such as "socket:[4711]".
-using socket_owners = std::map<std::string, pid_t>;
+/// A row of /proc/net/tcp, which any user may read.
+struct listed_socket {
+  std::string local_address;
+  std::string remote_address;
+  std::string state;
+  uid_t user{};
+  std::string name;  ///< as the target of a link in /proc/<pid>/fd, such as "socket:[4711]"
 
-/// Returns false if the process's files are not readable.
-bool add_sockets(const directory& process_dir, pid_t pid, socket_owners& owners) {
-  const auto files = process_dir.open_child("fd");
-  if (!files) return false;
-  for (const std::string& name : files->names().value_or(std::vector<std::string>{})) {
-    std::array<char, 64> target{};
-    if (::readlinkat(files->fd(), name.c_str(), target.data(), target.size() - 1) < 0 && errno == EACCES) return false;
-    if (std::string_view{target.data()}.starts_with("socket:")) owners.emplace(target.data(), pid);
+  [[nodiscard]] std::uint16_t port() const {
+    return static_cast<std::uint16_t>(std::strtoul(&local_address[local_address.find(':') + 1], nullptr, 16));
   }
-  return true;
+};
+
+listed_socket parse_socket(const std::string& line) {
+  listed_socket out;
+  std::istringstream fields{line};
+  std::string skipped, inode;
+  fields >> skipped >> out.local_address >> out.remote_address >> out.state >> skipped >> skipped >> skipped >>
+      out.user >> skipped >> inode;
+  out.name = "socket:[" + inode + "]";
+  return out;
 }
 
-socket_owners sockets_of(std::span<const pid_t> pids) {
-  socket_owners owners;
-  const auto proc = directory::open_or_make("/proc");
-  if (!proc) return owners;
-  for (const pid_t pid : pids) {
-    const auto process_dir = proc->open_child(std::to_string(pid));
-    if (!process_dir || add_sockets(*process_dir, pid, owners)) continue;
-    // In a container, root usually lacks CAP_SYS_PTRACE. Then only a process's own user may read its links.
-    struct stat status {};
-    if (::geteuid() != 0 || ::fstat(process_dir->fd(), &status) != 0) continue;
-    const file_user_guard as_owner{{/*name=*/"", status.st_uid, status.st_gid}};
-    add_sockets(*process_dir, pid, owners);
+std::vector<listed_socket> listeners_on(const std::set<std::uint16_t>& ports) {
+  std::vector<listed_socket> out;
+  for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    // The listening sockets come first. Small reads keep the kernel from walking its table of all connections.
+    std::array<char, 256> buffer{};
+    std::ifstream table;
+    table.rdbuf()->pubsetbuf(buffer.data(), buffer.size());
+    table.open(path);
+    std::string line;
+    std::getline(table, line);  // the heading
+    while (std::getline(table, line)) {
+      auto socket = parse_socket(line);
+      if (socket.state != "0A") break;
+      if (ports.contains(socket.port())) out.push_back(std::move(socket));
+    }
   }
-  return owners;
+  return out;
+}
+
+std::optional<std::set<std::string>> read_sockets(const directory& process_dir) {
+  const auto files = process_dir.open_child("fd");
+  if (!files) return std::nullopt;
+  std::set<std::string> out;
+  for (const std::string& name : files->names().value_or(std::vector<std::string>{})) {
+    std::array<char, 64> target{};
+    if (::readlinkat(files->fd(), name.c_str(), target.data(), target.size() - 1) < 0 && errno == EACCES) {
+      return std::nullopt;
+    }
+    if (std::string_view{target.data()}.starts_with("socket:")) out.emplace(target.data());
+  }
+  return out;
+}
+
+/// The names of a process's sockets. Nothing if this process may not read them, as when the other has a capability.
+std::optional<std::set<std::string>> sockets_of(pid_t pid) {
+  const auto process_dir =
+      directory::open_or_make("/proc").and_then([&](const auto& proc) { return proc.open_child(std::to_string(pid)); });
+  if (!process_dir) return std::nullopt;
+  if (auto found = read_sockets(*process_dir)) return found;
+  // In a container, root usually lacks CAP_SYS_PTRACE. Then only a process's own user may read its links.
+  struct stat status {};
+  if (::geteuid() != 0 || ::fstat(process_dir->fd(), &status) != 0) return std::nullopt;
+  const file_user_guard as_owner{{/*name=*/"", status.st_uid, status.st_gid}};
+  return read_sockets(*process_dir);
 }
 
 /// The table has the address as words of four bytes in this machine's order.
@@ -62,8 +100,8 @@ std::string table_text_of(std::span<const std::uint8_t> address, std::uint16_t p
   return fmt::format("{}:{:04X}", out, port);
 }
 
-/// As a key of `socket_owners`. Empty if the socket has closed.
-std::string calling_socket_of(const local_connection& connection) {
+/// Nothing if the socket has closed.
+std::optional<listed_socket> calling_socket_of(const local_connection& connection) {
   const auto called_port = fmt::format(":{:04X}", connection.called_port);
   const std::span<const std::uint8_t> address{connection.address};
   const bool is_version_4 = address[10] == 0xff;
@@ -73,16 +111,13 @@ std::string calling_socket_of(const local_connection& connection) {
     std::ifstream table{path};
     for (std::string line; !wanted.empty() && std::getline(table, line);) {
       if (line.find(wanted) == line.npos) continue;
-      std::istringstream fields{line};
-      std::string skipped, local_address, remote_address, state, inode;
-      fields >> skipped >> local_address >> remote_address >> state;
-      for (int number = 5; number <= 10; ++number) fields >> inode;
-      if (local_address == wanted && remote_address.ends_with(called_port) && state == "01") {
-        return "socket:[" + inode + "]";
+      auto socket = parse_socket(line);
+      if (socket.local_address == wanted && socket.remote_address.ends_with(called_port) && socket.state == "01") {
+        return socket;
       }
     }
   }
-  return {};
+  return std::nullopt;
 }
 
 std::optional<uid_t> user_of(pid_t pid) {
@@ -91,6 +126,11 @@ std::optional<uid_t> user_of(pid_t pid) {
   const auto start = status.find(label);
   if (start == status.npos) return std::nullopt;
   return static_cast<uid_t>(std::strtoul(&status[start + label.size()], nullptr, 10));
+}
+
+bool may_have(pid_t pid, const listed_socket& socket) {
+  const auto sockets = sockets_of(pid);
+  return sockets ? sockets->contains(socket.name) : user_of(pid) == socket.user;
 }
 
 std::vector<pid_t> relatives_of(pid_t server) {
@@ -113,31 +153,21 @@ std::vector<pid_t> relatives_of(pid_t server) {
 bool belongs_to_server(const local_connection& connection, pid_t server) {
   // The kernel may skip a row of its table if another one goes while it is being read.
   auto socket = calling_socket_of(connection);
-  for (int retries = 2; socket.empty() && retries > 0; --retries) socket = calling_socket_of(connection);
-  return sockets_of(std::array{server}).contains(socket) || sockets_of(relatives_of(server)).contains(socket);
+  for (int retries = 2; !socket && retries > 0; --retries) socket = calling_socket_of(connection);
+  const auto has_it = [&](pid_t pid) { return may_have(pid, *socket); };
+  return socket && (has_it(server) || std::ranges::any_of(relatives_of(server), has_it));
+}
+
+bool listens_on(pid_t pid, std::uint16_t port) {
+  return std::ranges::any_of(listeners_on({port}), [&](const auto& socket) { return may_have(pid, socket); });
 }
 
 std::optional<pid_t> find_listening_process(std::span<const pid_t> candidates, const std::set<std::uint16_t>& ports) {
-  const auto owners = ports.empty() ? socket_owners{} : sockets_of(candidates);
-  if (owners.empty()) return std::nullopt;
-  for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-    // The listening sockets come first. Small reads keep the kernel from walking its table of all connections.
-    std::array<char, 256> buffer{};
-    std::ifstream table;
-    table.rdbuf()->pubsetbuf(buffer.data(), buffer.size());
-    table.open(path);
-    std::string line;
-    std::getline(table, line);  // the heading
-    while (std::getline(table, line)) {
-      std::istringstream fields{line};
-      std::string skipped, local_address, state, inode;
-      fields >> skipped >> local_address >> skipped >> state;
-      for (int number = 5; number <= 10; ++number) fields >> inode;
-      if (state != "0A") break;
-      const auto port = std::strtoul(&local_address[local_address.find(':') + 1], nullptr, 16);
-      const auto owner = owners.find("socket:[" + inode + "]");
-      if (owner != owners.end() && ports.contains(static_cast<std::uint16_t>(port))) return owner->second;
-    }
+  const auto listeners = listeners_on(ports);
+  if (listeners.empty()) return std::nullopt;
+  for (const pid_t pid : candidates) {
+    const auto sockets = sockets_of(pid).value_or(std::set<std::string>{});
+    if (std::ranges::any_of(listeners, [&](const auto& socket) { return sockets.contains(socket.name); })) return pid;
   }
   return std::nullopt;
 }

@@ -39,8 +39,10 @@ bool has_config_file_in(const directory& servers, const listed_process& child) {
     if (!argument.starts_with(option)) return false;
     // The parent process may run in a container, where the same path means another directory. So resolve the path
     // from the parent's root directory.
-    const std::filesystem::path file = fmt::format("/proc/{}/root/{}", child.parent, argument.substr(option.size()));
     std::error_code ignored;
+    auto root = fmt::format("/proc/{}/root/", child.parent);
+    if (!std::filesystem::exists(root, ignored)) root = "/";  // this process lacks the right to look there
+    const std::filesystem::path file = root + argument.substr(option.size());
     return std::filesystem::equivalent(file.parent_path().parent_path().parent_path(), servers.path(), ignored);
   });
 }

@@ -5,6 +5,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/grid/node/processes/directory.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 
 namespace muster::os {
 
@@ -35,6 +36,8 @@ struct node_directory {
   /// The file `muster/plans` has encoded `stored_plans`. If they cannot be written, the old ones are deleted.
   [[nodiscard]] result<void> store_plans(const bytes& content) const;
   [[nodiscard]] result<bytes> read_plans() const;
+  /// They outlast `forget_grid`, because a stolen certificate stays stolen.
+  [[nodiscard]] state_file revocations_file() const { return {state.path_of("revocations")}; }
   /// Also deletes the plans, and the servers that an agent has noted, through which it would find that grid again.
   [[nodiscard]] result<void> forget_grid() const;
   /// If it cannot write the record, it deletes the old one.

@@ -35,6 +35,7 @@ std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // wait
 std::string lane_of(const grid_node::store_drained&) { return "sync"; }
 std::string lane_of(const grid_node::store_grid&) { return "sync"; }
 std::string lane_of(const grid_node::store_plans&) { return "sync"; }
+std::string lane_of(const grid_node::store_revocations&) { return "sync"; }
 std::string lane_of(const grid_node::signal_process&) { return process_lane; }
 std::string lane_of(const grid_node::note_registration&) { return process_lane; }
 
@@ -185,7 +186,8 @@ class server_host::parts {
   grid_node::action_done execute(const grid_node::host_action& action) {
     const bool has_server = !std::holds_alternative<grid_node::store_drained>(action.content) &&
                             !std::holds_alternative<grid_node::store_grid>(action.content) &&
-                            !std::holds_alternative<grid_node::store_plans>(action.content);
+                            !std::holds_alternative<grid_node::store_plans>(action.content) &&
+                            !std::holds_alternative<grid_node::store_revocations>(action.content);
     auto outcome = has_server ? check_file_name(action.server) : result<void>{};
     if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
@@ -234,6 +236,10 @@ class server_host::parts {
 
   [[nodiscard]] result<void> run(const std::string& /*server*/, const grid_node::store_plans& action) const {
     return node_.store_plans(action.content);
+  }
+
+  [[nodiscard]] result<void> run(const std::string& /*server*/, const grid_node::store_revocations& action) const {
+    return node_.revocations_file().save(action.content);
   }
 
   result<void> run(const std::string& server, const grid_node::signal_process& action) {

@@ -20,6 +20,13 @@ file_descriptor copy_of(const file_descriptor& file) {
   return file_descriptor{::fcntl(file.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1)};
 }
 
+/// If this process's stream is a terminal, opens that again only for writing. A shell opens it for reading too, so a
+/// program that inherited it could read what the operator types.
+file_descriptor without_input(int stream) {
+  if (::isatty(stream) != 1) return {};
+  return file_descriptor{::open(fmt::format("/proc/self/fd/{}", stream).c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
+}
+
 }  // namespace
 
 server_launcher::server_launcher(std::string output_directory, std::string copier_program)
@@ -94,7 +101,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     *output = copier_.pipe_to(std::move(*output));
     *errors = shares_file ? copy_of(*output) : copier_.pipe_to(std::move(*errors));
   }
-  const environment variables = uses_ice ? environment_.with_changes(plan.environment)
+  const environment variables = uses_ice ? environment_.without_tokens().with_changes(plan.environment)
                                          : environment_of_program(user, plan.working_directory)
                                                .with_changes(plan.environment, environment::values::literal);
   return spawn({
@@ -104,8 +111,8 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .working_directory = plan.working_directory,
       .user = user,
       .groups = user ? groups_of(*user) : std::vector<gid_t>{},
-      .standard_output = *std::move(output),
-      .standard_error = *std::move(errors),
+      .standard_output = *output ? *std::move(output) : without_input(STDOUT_FILENO),
+      .standard_error = *errors ? *std::move(errors) : without_input(STDERR_FILENO),
       .open_files = server_file_limit_,
       .mark = mark,
       .configuration = configuration,

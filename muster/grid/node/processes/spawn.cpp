@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -55,7 +56,7 @@ class child_setup {
 
  private:
   [[noreturn, gnu::noinline]] void run() const {
-    ::syscall(SYS_setpgid, 0, 0);
+    leave_terminal_and_group();
     if (const rlimit mark{request_.mark, RLIM_INFINITY}; request_.mark != 0) ::setrlimit(RLIMIT_LOCKS, &mark);
     if (!redirect_output()) give_up(spawn_step::streams);
     // The next two steps each open a file. Closing stdin frees a file descriptor, even if the parent has none left.
@@ -74,6 +75,13 @@ class child_setup {
     reset_signals();
     execute();
     give_up(spawn_step::execute);
+  }
+
+  /// A new session would do both, but its leader may not call `setpgid`, which some programs do at their start.
+  static void leave_terminal_and_group() {
+    const long terminal = ::syscall(SYS_openat, AT_FDCWD, "/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
+    const bool has_no_terminal = terminal < 0 ? errno == ENXIO : ::syscall(SYS_ioctl, terminal, TIOCNOTTY) == 0;
+    has_no_terminal ? ::syscall(SYS_setpgid, 0, 0) : ::syscall(SYS_setsid);
   }
 
   bool redirect_output() const {

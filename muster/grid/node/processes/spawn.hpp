@@ -36,10 +36,10 @@ struct spawned_process {
   bool can_read_configuration{true};  ///< see `spawn_request::configuration`
 };
 
-/// Starts a process and returns when its exec has succeeded. The process has a process group of its own, default signal
-/// handling, /dev/null as its input and no open file but the standard streams. The caller must reap it. After a failure
-/// no process is left. The error is `limit_exceeded` if none could be created, or else `unavailable` and names the step
-/// that failed. Any thread may call `spawn`.
+/// Starts a process and returns when its exec has succeeded. The process has a process group of its own, no controlling
+/// terminal, default signal handling, /dev/null as its input and no open file but the standard streams. The caller must
+/// reap it. After a failure no process is left. The error is `limit_exceeded` if none could be created, or else
+/// `unavailable` and names the step that failed. Any thread may call `spawn`.
 [[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
 
 }  // namespace muster::os

@@ -148,6 +148,12 @@ TEST(wire, version_7_adds_the_missing_changes) {
   expect_golden_bytes<to_replica>("nodes-7", {{"missing_changes", sent}}, decode_to_replica);
 }
 
+TEST(wire, version_7_adds_the_revocation_list) {
+  const revocation_list sent{{{"b", 300}}};
+  expect_golden_bytes<to_replica>("nodes-7", {{"revocation_list_to_replica", sent}}, decode_to_replica);
+  expect_golden_bytes<to_node>("nodes-7", {{"revocation_list_to_node", sent}}, decode_to_node);
+}
+
 TEST(a_known_grid, may_end_with_the_history_of_its_servers) {
   const known_grid stored{.database = id, .servers = server_history{{{"s", 3}}, {{"t", "a"}}}};
   EXPECT_EQ(envelope::open(encode_known_grid(stored))->content, tests::golden("nodes-7")["known_grid"]);

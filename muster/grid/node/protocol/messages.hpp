@@ -18,6 +18,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
+#include "muster/grid/trust/revocations.hpp"
 
 /// The messages between a node and a replica; see docs/internals/protocols/nodes.md. The order of the struct members
 /// and variant alternatives in this file defines the wire format.
@@ -40,6 +41,7 @@ inline constexpr std::uint32_t version_with_witnesses = 6;
 inline constexpr std::uint32_t version_with_warnings = 6;
 /// From this version on, a node tells each replica of its `missing_changes`.
 inline constexpr std::uint32_t version_with_missing_changes = 7;
+inline constexpr std::uint32_t version_with_revocations = 7;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -215,8 +217,14 @@ struct missing_changes {
   friend bool operator==(const missing_changes&, const missing_changes&) = default;
 };
 
+/// All that the sender has revoked. Where the grid has roles, a replica sends it after `welcome`, and when it changes.
+/// The node answers with its own list, once it has stored that. Needs `version_with_revocations`.
+struct revocation_list {
+  trust::revocations entries{};
+};
+
 using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint,
-                                missing_changes>;
+                                missing_changes, revocation_list>;
 
 // --- From a replica to a node ---
 
@@ -385,6 +393,6 @@ struct server_notice {
 };
 
 using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,
-                             agent_data, member_list, server_notice>;
+                             agent_data, member_list, server_notice, revocation_list>;
 
 }  // namespace muster::node_protocol

@@ -19,6 +19,7 @@ namespace {
 
 /// LMDB's two meta pages at the start of the file. One of them points to the current commit.
 constexpr std::uint64_t meta_pages = 2;
+constexpr const char* revocations_file = "revocations";
 
 /// One state of a database. The transaction keeps a running replica from reusing its pages.
 struct held_database {
@@ -90,12 +91,22 @@ result<void> make_target_directory(const std::filesystem::path& directory) {
               system_message(errno));
 }
 
-result<std::uint64_t> copy_sound_part(database_reader& source, const std::filesystem::path& to,
-                                      const damage_report& on_harmless_damage) {
+/// The revocations lie beside the database, but a grid that is restored on new machines needs them.
+result<void> copy_revocations(const std::filesystem::path& from, const std::filesystem::path& to) {
+  constexpr std::size_t bytes_max = std::size_t{1} << 20U;
+  const auto content = read_file(from / revocations_file, bytes_max);
+  if (content) return save_file(to / revocations_file, *content);
+  return content.error().code == errc::not_found ? result<void>{} : fail(content.error());
+}
+
+result<std::uint64_t> copy_sound_part(database_reader& source, const std::filesystem::path& from,
+                                      const std::filesystem::path& to, const damage_report& on_harmless_damage) {
   const auto part = find_sound_part(source);
   if (!part) return fail(part.error());
   if (part->harmless_damage && on_harmless_damage) on_harmless_damage(*part->harmless_damage);
-  return copy_database(source, *part, to);
+  auto size = copy_revocations(from, to).and_then([&] { return copy_database(source, *part, to); });
+  if (!size) ::unlink((to / revocations_file).c_str());
+  return size;
 }
 
 }  // namespace
@@ -148,7 +159,7 @@ result<std::uint64_t> backup_database(const std::filesystem::path& database, con
   if (!held) return fail(std::move(held).error());
   auto ready = check_empty(backup, "a backup");
   if (ready) ready = make_target_directory(backup);
-  return ready ? copy_sound_part(*held->reader, backup, on_harmless_damage) : fail(std::move(ready).error());
+  return ready ? copy_sound_part(*held->reader, database, backup, on_harmless_damage) : fail(std::move(ready).error());
 }
 
 result<std::uint64_t> restore_database(const std::filesystem::path& backup, const std::filesystem::path& database,
@@ -158,7 +169,7 @@ result<std::uint64_t> restore_database(const std::filesystem::path& backup, cons
   if (auto ready = check_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
   auto locked_directory = data_directory::acquire(database);
   if (!locked_directory) return fail(std::move(locked_directory).error());
-  return copy_sound_part(*held->reader, locked_directory->path(), on_harmless_damage);
+  return copy_sound_part(*held->reader, backup, locked_directory->path(), on_harmless_damage);
 }
 
 file_owner owner_for(const std::filesystem::path& directory) {
@@ -181,7 +192,7 @@ void set_owner(const file_owner& owner, const std::filesystem::path& directory) 
 
 void set_owner_of_files(const file_owner& owner, const std::filesystem::path& directory) {
   if (::geteuid() != 0) return;
-  for (const char* name : {"data.mdb", "lock.mdb", "muster.lock", "icedb.lock", "icegrid-import"}) {
+  for (const char* name : {"data.mdb", "lock.mdb", "muster.lock", "icedb.lock", "icegrid-import", revocations_file}) {
     (void)!::lchown((directory / name).c_str(), owner.user, owner.group);
   }
 }

@@ -54,9 +54,9 @@ struct database_report {
 /// Told of damage that a copy leaves out; see `sound_part`.
 using damage_report = std::function<void(const error&)>;
 
-/// Checks and copies a consistent snapshot of the database, without its free space. Creates the directory `backup`
-/// if necessary, but not its parent. Fails with `already_exists` if `backup` is not empty. Returns the size of the
-/// copy in bytes, once the copy is durable. An error leaves no partial copy behind.
+/// Checks and copies a consistent snapshot of the database, without its free space, and the file `revocations`. Creates
+/// the directory `backup` if necessary, but not its parent. Fails with `already_exists` if `backup` is not empty.
+/// Returns the size of the copy in bytes, once the copy is durable. An error leaves no partial copy behind.
 [[nodiscard]] result<std::uint64_t> backup_database(const std::filesystem::path& database,
                                                     const std::filesystem::path& backup,
                                                     const damage_report& on_harmless_damage = {});

@@ -29,6 +29,20 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
                       node, fmt::join(names, ", "), names.size() < kept.size() ? " and more" : "")};
 }
 
+/// An agent's word revokes nothing, so an operator must repeat what all replicas have lost.
+std::optional<finding> find_lost_revocation(std::string_view node, const deployment::grid_state& grid) {
+  const auto* stored = grid.stored_revocations.get(node);
+  if (stored == nullptr) return std::nullopt;
+  for (const auto& entry : **stored) {
+    if (trust::includes(*grid.revoked, entry)) continue;
+    return finding{kind::revocation_missing,
+                   fmt::format("node '{0}' knows that '{1}' was revoked, and this replica does not; if that is true, "
+                               "run `muster nodes revoke {1} --until {2}`",
+                               node, entry.first, entry.second)};
+  }
+  return std::nullopt;
+}
+
 void add_warnings(findings& out, std::string_view daemon, const node_protocol::daemon_condition& condition) {
   const auto add = [&](kind found, const std::string& warning) {
     if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
@@ -60,6 +74,9 @@ findings examine_replica(const replica_view& replica) {
   if (replica.presence == replica_presence::missing) {
     add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");
   }
+  if (replica.ignores_revocations) {
+    add(kind::revocation_missing, "is too old to refuse revoked certificates; upgrade it");
+}
   if (replica.pauses_removal) {
     add(kind::removal_paused,
         "removes no critical instance for now, because most have fallen silent at once; check the network");
@@ -107,8 +124,13 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
   if (const auto* missing = grid.missing_changes.get(name); missing != nullptr && !(*missing)->kept_servers.empty()) {
     out.push_back(kept_finding(name, (*missing)->kept_servers));
   }
+  if (auto lost = find_lost_revocation(name, grid)) out.push_back(*std::move(lost));
   if (const auto* node = grid.nodes.find(name); node != nullptr && node->condition) {
     add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
+    if (is_needed && !node->may_run_programs) {
+      out.push_back({kind::installation_failed,
+                     fmt::format("node '{}' has servers, but its certificate lets it run no programs", name)});
+    }
   }
   return out;
 }

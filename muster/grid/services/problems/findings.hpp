@@ -24,8 +24,9 @@ struct replica_view {
   // A replica knows these two only of itself.
   bool lacks_master{false};
   std::string trouble{};
-  std::string refusal{};  ///< why the master refuses a replica of this name
-  std::string dispute{};  ///< see `replication::disputes`
+  std::string refusal{};            ///< why the master refuses a replica of this name
+  std::string dispute{};            ///< see `replication::disputes`
+  bool ignores_revocations{false};  ///< the grid has some, and this replica is too old for them
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);

@@ -32,6 +32,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for_each_changed(previous.grid.activity.nodes, grid.activity.nodes, add_node);
   for_each_changed(previous.grid.complaints, grid.complaints, add_node);
   for_each_changed(previous.grid.missing_changes, grid.missing_changes, add_node);
+  for_each_changed(previous.grid.stored_revocations, grid.stored_revocations, add_node);
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   observation::for_each_difference(previous.services.hosts, state_.services.hosts,

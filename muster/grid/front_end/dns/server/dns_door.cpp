@@ -21,11 +21,14 @@ dns_door::dns_door(const config::service_settings& settings, ports backend)
   strand_.at_turn_end([this] { turn(); });
 }
 
-result<std::unique_ptr<os::dns_server>> dns_door::listen(const config::dns_settings& wanted,
+result<std::unique_ptr<os::dns_server>> dns_door::listen(const config::dns_settings& wanted, os::full_port_log log,
                                                          os::passed_sockets* inherited) {
-  return os::dns_server::start(
-      {.host = wanted.host, .port = wanted.port, .stream_networks = wanted.networks, .inherited = inherited},
-      std::bind_front(&dns_door::take, this));
+  return os::dns_server::start({.host = wanted.host,
+                                .port = wanted.port,
+                                .stream_networks = wanted.networks,
+                                .inherited = inherited,
+                                .log = std::move(log)},
+                               std::bind_front(&dns_door::take, this));
 }
 
 bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_stream,

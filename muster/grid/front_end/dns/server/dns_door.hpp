@@ -32,6 +32,7 @@ class dns_door {
 
   /// The server must end before the door does.
   [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted,
+                                                               os::full_port_log log,
                                                                os::passed_sockets* inherited = nullptr);
   /// Makes the waiting queries look at the services. Any thread may call it.
   void wake();

@@ -37,8 +37,11 @@ config::ip_address to_ip_address(const asio::ip::address& address) {
 /// Calls the handler, and keeps the queries that it postpones. Only the server's thread uses it.
 class dns_dispatcher {
  public:
-  dns_dispatcher(dns_server::handler answer, std::size_t waiting_max, asio::io_context& context)
-      : answer_{std::move(answer)}, waiting_max_{waiting_max}, inbox_{std::make_shared<loop_inbox>(context)} {}
+  dns_dispatcher(dns_server::handler answer, std::size_t waiting_max, full_port_log& log, asio::io_context& context)
+      : answer_{std::move(answer)},
+        waiting_max_{waiting_max},
+        log_{log},
+        inbox_{std::make_shared<loop_inbox>(context)} {}
   dns_dispatcher(const dns_dispatcher&) = delete;
   dns_dispatcher& operator=(const dns_dispatcher&) = delete;
   ~dns_dispatcher() { inbox_->close(); }
@@ -48,7 +51,11 @@ class dns_dispatcher {
   void dispatch(byte_view query, const config::ip_address& sender, bool is_stream, Send send) {
     bool waits = false;
     const auto postpone = [&]() -> dns_server::late_reply {
-      if (waits || waiting_.size() >= waiting_max_) return {};
+      if (waits) return {};
+      if (waiting_.size() >= waiting_max_) {
+        log_.write(fmt::format("{} queries wait for their services, so further ones fail", waiting_max_));
+        return {};
+      }
       waits = true;
       return add_waiting(send);
     };
@@ -71,6 +78,7 @@ class dns_dispatcher {
 
   const dns_server::handler answer_;
   const std::size_t waiting_max_;
+  full_port_log& log_;
   const std::shared_ptr<loop_inbox> inbox_;
   std::unordered_map<std::uint64_t, std::function<void(bytes)>> waiting_;
   std::uint64_t last_id_{0};
@@ -153,7 +161,9 @@ class asio_dns_server final : public dns_server {
  public:
   /// Throws `system_error`.
   asio_dns_server(const options& settings, handler answer)
-      : networks_{settings.stream_networks}, dispatcher_{std::move(answer), settings.waiting_max, context_} {
+      : networks_{settings.stream_networks},
+        log_{settings.log},
+        dispatcher_{std::move(answer), settings.waiting_max, log_, context_} {
     const tcp::endpoint wanted = *tcp::resolver{context_}.resolve(settings.host, std::to_string(settings.port)).begin();
     passed_sockets none;
     auto& inherited = settings.inherited != nullptr ? *settings.inherited : none;
@@ -221,9 +231,9 @@ class asio_dns_server final : public dns_server {
   void start_stream(tcp::socket socket) {
     error_code failure;
     const auto sender = to_ip_address(socket.remote_endpoint(failure).address());
-    if (!failure && streams_.open.size() < dns_streams_max && is_in_any(networks_, sender)) {
-      std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, streams_)->await_query();
-    }
+    if (failure || !is_in_any(networks_, sender)) return;
+    if (streams_.open.size() >= dns_streams_max) return log_.write_connections(dns_streams_max);
+    std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, streams_)->await_query();
   }
 
   void await_datagrams() {
@@ -252,6 +262,7 @@ class asio_dns_server final : public dns_server {
   }
 
   const std::vector<config::ip_network> networks_;
+  full_port_log log_;
   std::uint16_t port_{0};
   stream_pool streams_;
   datagram_batch batch_;

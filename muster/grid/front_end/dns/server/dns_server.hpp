@@ -11,6 +11,7 @@
 #include "muster/base/result.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
+#include "muster/grid/daemon/port_budget.hpp"
 
 namespace muster::os {
 
@@ -34,6 +35,7 @@ class dns_server {
     std::vector<config::ip_network> stream_networks;  ///< others may not take up connections
     std::size_t waiting_max{1024};
     passed_sockets* inherited{nullptr};  ///< the server takes those with its address when it starts
+    full_port_log log{};
   };
 
   /// Fails with `unavailable`.

@@ -1,0 +1,85 @@
+// `muster nodes revoke`.
+
+#include <map>
+
+#include <fmt/ranges.h>
+
+#include "apps/commands/operate/commands.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/views.hpp"
+#include "apps/subcommands.hpp"
+
+namespace muster::apps::operate {
+namespace {
+
+/// The revocation closes the connections of a machine that may have carried the request, and so the answer may get
+/// lost. The next attempt then takes another way.
+result<json::value> revoke_until_answered(const command_line& line) {
+  constexpr int attempts_max = 10;
+  const auto revoke = [&] {
+    return api_client{line.properties}.call("POST", {"nodes", line.name, "revoke"}, line.parameters);
+  };
+  auto answer = revoke();
+  if (answer || answer.error().code != errc::outcome_unknown) return answer;
+  for (int attempt = 1; !answer && attempt < attempts_max && pause_while_read(std::chrono::milliseconds{500});
+       ++attempt) {
+    answer = revoke();
+  }
+  if (answer) return answer;
+  return fail(errc::outcome_unknown,
+              "the answer was lost, as it is when the command runs on the machine that it revokes; run it again on "
+              "another one ({})",
+              answer.error().message);
+}
+
+std::string secrets_text(const json::value& answer) {
+  std::map<std::string, std::vector<std::string>> servers_by_application;
+  for (const auto& program : answer.at("programs").as_array()) {
+    servers_by_application[field(program, "application")].push_back(field(program, "server"));
+  }
+  std::string out = answer.at("was_server").as_bool()
+                        ? "It was a server, so it has had the whole database, and the tokens that were sent to it.\n"
+                        : "";
+  if (servers_by_application.empty()) return out + "It has had the secrets of no program that this replica knows of.\n";
+  out += "It has had the secrets of these programs:\n";
+  for (const auto& [application, servers] : servers_by_application) {
+    out += printable(fmt::format("  {}: {}", application, fmt::join(servers, ", "))) + '\n';
+  }
+  return out;
+}
+
+void warn_of_pending(const command_line& line, const json::array& pending) {
+  for (const auto& [reason, text] :
+       {std::pair{"too_old", "these are too old to obey, and accept the certificates until you upgrade them"},
+        std::pair{"unconfirmed", "these have not confirmed the revocation; see `muster status`"},
+        std::pair{"absent", "these are not connected, and get the revocation when they return"}}) {
+    std::vector<std::string> names;
+    for (const auto& one : pending) {
+      if (field(one, "reason") == reason) {
+        names.push_back(fmt::format("{} '{}'", field(one, "kind"), field(one, "name")));
+}
+    }
+    if (!names.empty()) print_warning(line.program, fmt::format("{}: {}", text, fmt::join(names, ", ")));
+  }
+}
+
+}  // namespace
+
+result<int> revoke_machine(const command_line& line) {
+  const auto answer = revoke_until_answered(line);
+  if (!answer) return fail(answer.error());
+  if (line.writes_json) {
+    fmt::print("{}", json_line(*answer));
+  } else {
+    fmt::print("{}: the certificates that were made until {} are revoked\n{}", printable(line.name),
+               field(*answer, "until"), secrets_text(*answer));
+  }
+  (void)std::fflush(stdout);
+  if (!answer->at("known").as_bool()) {
+    print_warning(line.program, fmt::format("this replica has met no machine named '{}'; check the name", line.name));
+  }
+  warn_of_pending(line, answer->at("pending").as_array());
+  return 0;
+}
+
+}  // namespace muster::apps::operate

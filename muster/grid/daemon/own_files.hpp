@@ -1,0 +1,18 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+namespace muster::os {
+
+/// This process's open file descriptors, without the standard streams. Another thread may close any of them meanwhile.
+[[nodiscard]] std::vector<int> own_file_descriptors();
+
+/// 0 unless `socket` is one of IPv4 or IPv6.
+[[nodiscard]] std::uint16_t local_port_of(int socket);
+
+/// The TCP ports on which this process listens.
+[[nodiscard]] std::set<std::uint16_t> own_listening_ports();
+
+}  // namespace muster::os

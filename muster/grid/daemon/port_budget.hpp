@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::os {
+
+/// Says in the log that a port turns callers away, at most every ten seconds. One thread may use it at a time.
+class full_port_log {
+ public:
+  /// `port` is the property that has opened it. `log` may be null.
+  explicit full_port_log(std::string port = {}, event_log* log = nullptr) : port_{std::move(port)}, log_{log} {}
+
+  void write(std::string_view reason);
+  void write_connections(std::size_t connections_max);
+
+ private:
+  std::string port_;
+  event_log* log_;
+  instant next_line_at_{};
+};
+
+/// Limits the memory that all unfinished requests of one port may take together. Beyond the limit, the connection that
+/// holds most loses its request. So callers that hang cannot lock out those with small requests. One thread may use the
+/// budget and its shares at a time.
+class port_budget {
+ public:
+  static constexpr std::size_t usual_bytes_max = std::size_t{128} << 20U;
+
+  /// What one connection holds.
+  class share {
+   public:
+    /// `evict` must drop the request and free its memory. It must not destroy a share.
+    share(std::shared_ptr<port_budget> budget, std::function<void()> evict);
+    share(const share&) = delete;
+    share& operator=(const share&) = delete;
+    ~share();
+
+    /// If it grows, it may evict any share of the budget, also this one.
+    void hold(std::size_t bytes);
+
+   private:
+    void set(std::size_t bytes) noexcept;
+
+    const std::shared_ptr<port_budget> budget_;
+    const std::function<void()> evict_;
+    std::size_t bytes_{0};
+  };
+
+  explicit port_budget(full_port_log log, std::size_t bytes_max = usual_bytes_max)
+      : log_{std::move(log)}, bytes_max_{bytes_max} {}
+
+  [[nodiscard]] full_port_log& log() noexcept { return log_; }
+
+ private:
+  full_port_log log_;
+  const std::size_t bytes_max_;
+  std::size_t bytes_{0};
+  std::set<share*> shares_;
+};
+
+}  // namespace muster::os

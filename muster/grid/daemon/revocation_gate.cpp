@@ -1,0 +1,154 @@
+#include "muster/grid/daemon/revocation_gate.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include <openssl/ssl.h>
+
+#include "muster/grid/daemon/certificates.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::os {
+namespace {
+
+std::string peer_host_of(int socket) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  std::array<char, NI_MAXHOST> text{};
+  if (::getpeername(socket, generic, &size) == 0) {
+    ::getnameinfo(generic, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+  }
+  return text.data();
+}
+
+}  // namespace
+
+struct revocation_gate::state {
+  struct connection {
+    int socket;
+    trust::credential certificate;
+  };
+
+  /// A revoked machine calls each second, so each name is logged once a minute. The caller holds the mutex.
+  [[nodiscard]] bool is_line_due(const std::string& name) {
+    auto& next = next_line_at[name];
+    if (now() < next) return false;
+    next = now() + std::chrono::minutes{1};
+    return true;
+  }
+
+  /// The caller holds the mutex.
+  [[nodiscard]] bool refuses(const connection& peer) {
+    if (!is_revoked(revoked, peer.certificate)) return false;
+    if (is_line_due(peer.certificate.name)) {
+      log.write(event{severity::warning, "revoked_certificate_refused"}
+                    .with("name", peer.certificate.name)
+                    .with("address", peer_host_of(peer.socket)));
+    }
+    return true;
+  }
+
+  event_log& log;
+  std::mutex mutex{};
+  trust::revocations revoked{};
+  /// Ice frees a connection's `SSL` before it closes the socket, so each of these sockets is open.
+  std::map<const SSL*, connection> connections{};
+  std::map<std::string, instant> next_line_at{};
+};
+
+namespace {
+
+// The context, and each connection that is watched, has one of these in its extra data.
+using gate_pointer = std::shared_ptr<revocation_gate::state>;
+
+void release_gate(void* owner, void* stored, CRYPTO_EX_DATA*, int, long, void*) {
+  const std::unique_ptr<gate_pointer> gate{static_cast<gate_pointer*>(stored)};
+  if (!gate) return;
+  const std::lock_guard lock{(*gate)->mutex};
+  (*gate)->connections.erase(static_cast<const SSL*>(owner));
+}
+
+int gate_index_of_context() {
+  static const int index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, release_gate);
+  return index;
+}
+
+int gate_index_of_connection() {
+  static const int index = SSL_get_ex_new_index(0, nullptr, nullptr, nullptr, release_gate);
+  return index;
+}
+
+const gate_pointer& gate_of(const SSL& connection) {
+  return *static_cast<gate_pointer*>(SSL_CTX_get_ex_data(SSL_get_SSL_CTX(&connection), gate_index_of_context()));
+}
+
+/// Refusing here sends the peer the alert "certificate revoked".
+int verify_unless_revoked(X509_STORE_CTX* chain, void* /*argument*/) {
+  if (X509_verify_cert(chain) <= 0) return 0;
+  const auto* connection = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  auto& gate = *gate_of(*connection);
+  auto certificate = credential_of(*X509_STORE_CTX_get0_cert(chain));
+  const std::lock_guard lock{gate.mutex};
+  if (!gate.refuses({SSL_get_fd(connection), std::move(certificate)})) return 1;
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
+  return 0;
+}
+
+/// It checks again, because a resumed session is not verified, and a revocation may have come since.
+void watch_after_handshake(const SSL* connection) {
+  const auto* certificate = SSL_get0_peer_certificate(connection);
+  if (certificate == nullptr) return;
+  const auto& gate = gate_of(*connection);
+  if (SSL_get_ex_data(connection, gate_index_of_connection()) == nullptr) {
+    SSL_set_ex_data(const_cast<SSL*>(connection), gate_index_of_connection(), new gate_pointer{gate});
+  }
+  const revocation_gate::state::connection peer{SSL_get_fd(connection), credential_of(*certificate)};
+  const std::lock_guard lock{gate->mutex};
+  gate->connections[connection] = peer;
+  if (gate->refuses(peer)) ::shutdown(peer.socket, SHUT_RDWR);
+}
+
+/// Ice reports the alert only as an "SSL protocol error".
+void log_own_refusal(const SSL& connection) {
+  auto& gate = *gate_of(connection);
+  const std::lock_guard lock{gate.mutex};
+  if (!gate.is_line_due("")) return;
+  gate.log.write(event{severity::error, "own_certificate_revoked"}
+                     .with("address", peer_host_of(SSL_get_fd(&connection)))
+                     .with("message", "a peer says that this machine's certificate is revoked; give it a new one"));
+}
+
+void follow_connection(const SSL* connection, int step, int value) {
+  constexpr int alert_kind_mask = 0xff;
+  if (step == SSL_CB_HANDSHAKE_DONE) watch_after_handshake(connection);
+  if (step == SSL_CB_READ_ALERT && (value & alert_kind_mask) == SSL_AD_CERTIFICATE_REVOKED) {
+    log_own_refusal(*connection);
+}
+}
+
+}  // namespace
+
+revocation_gate::revocation_gate(ssl_ctx_st* context, event_log& log) : state_{new state{log}} {
+  if (context == nullptr) return;
+  SSL_CTX_set_ex_data(context, gate_index_of_context(), new gate_pointer{state_});
+  SSL_CTX_set_cert_verify_callback(context, verify_unless_revoked, nullptr);
+  SSL_CTX_set_info_callback(context, follow_connection);
+}
+
+void revocation_gate::set(const trust::revocations& list) const {
+  const std::lock_guard lock{state_->mutex};
+  state_->revoked = list;
+  for (const auto& [owner, peer] : state_->connections) {
+    if (state_->refuses(peer)) ::shutdown(peer.socket, SHUT_RDWR);
+  }
+}
+
+}  // namespace muster::os

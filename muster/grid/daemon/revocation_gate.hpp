@@ -1,0 +1,29 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/trust/revocations.hpp"
+
+struct ssl_ctx_st;
+
+namespace muster::os {
+
+/// Keeps revoked certificates out of all connections of one TLS context, in both directions. It works below Ice, so it
+/// needs no check at any port or operation. Any thread may call it. The context may outlive the gate.
+class revocation_gate {
+ public:
+  /// Call it before the context has a connection. `log` must outlive the context. Without a context, the gate does
+  /// nothing.
+  revocation_gate(ssl_ctx_st* context, event_log& log);
+
+  /// When it returns, the connections with these certificates can send nothing more, and new ones are refused.
+  void set(const trust::revocations& list) const;
+
+  struct state;
+
+ private:
+  std::shared_ptr<state> state_;
+};
+
+}  // namespace muster::os

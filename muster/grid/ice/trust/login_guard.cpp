@@ -1,0 +1,35 @@
+#include "muster/grid/ice/trust/login_guard.hpp"
+
+#include <Ice/Ice.h>
+
+#include "muster/ice/base/certificate_name.hpp"
+#include "muster/ice/base/remote_address.hpp"
+
+namespace muster::ice {
+
+login_guard::login_guard(const Ice::Communicator& communicator)
+    : is_told_{!communicator.getProperties()->getProperty("Muster.Tls.RequireRoles").empty()},
+      has_roles_{requires_roles(communicator)} {}
+
+void login_guard::note(const Ice::ConnectionPtr& connection) {
+  if (is_told_ || !connection) return;
+  const auto certificate = received_certificate(connection);
+  if (!certificate) return;
+  for (const auto& unit : attribute_values_of(static_cast<std::string>((*certificate)->getSubjectDN()), "ou")) {
+    has_roles_ |= unit == "server" || unit == "agent";
+  }
+}
+
+void login_guard::note_locator(const Ice::ObjectPrx& locator) { note(locator.ice_getCachedConnection()); }
+
+result<std::shared_ptr<Ice::ObjectPrx>> login_guard::check(const std::shared_ptr<Ice::ObjectPrx>& registry) {
+  const auto connection = registry->ice_getConnection();
+  note(connection);
+  // There is no connection if the registry runs in the same communicator.
+  if (!has_roles_ || !connection) return registry;
+  const auto trusted = check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt);
+  if (trusted) return registry->ice_fixed(connection);
+  return fail(errc::unavailable, "no login is sent to {}: {}", remote_address(connection), trusted.error().message);
+}
+
+}  // namespace muster::ice

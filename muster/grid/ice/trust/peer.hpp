@@ -1,0 +1,18 @@
+#pragma once
+
+#include <Ice/Communicator.h>
+#include <Ice/Connection.h>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/daemon/revocation_gate.hpp"
+#include "muster/grid/trust/credential.hpp"
+
+namespace muster::ice {
+
+/// The certificate is empty unless the peer has sent one. The connection may be null or closed.
+[[nodiscard]] trust::peer peer_of(const Ice::ConnectionPtr& connection);
+
+/// Call it before the communicator has a connection. `log` must outlive the communicator.
+[[nodiscard]] os::revocation_gate install_revocation_gate(const Ice::CommunicatorPtr& communicator, event_log& log);
+
+}  // namespace muster::ice

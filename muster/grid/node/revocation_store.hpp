@@ -1,0 +1,32 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/grid/node/file_keeper.hpp"
+
+namespace muster::grid_node {
+
+/// The revocations that a node has taken from replicas. It keeps them stored, and answers each `revocation_list` once
+/// they are.
+class revocation_store {
+ public:
+  explicit revocation_store(context& shared);
+
+  /// Returns the names whose certificates this message has revoked.
+  [[nodiscard]] std::vector<std::string> take(link_id link, const node_protocol::revocation_list& message);
+  /// Call it after each batch of inputs.
+  void advance();
+  /// Returns false if the action was not that of this class.
+  bool handle(const action_done& done) { return file_.handle(done); }
+  [[nodiscard]] instant next_deadline() const noexcept { return file_.next_deadline(); }
+
+ private:
+  context& shared_;
+  trust::revocations list_;
+  file_keeper file_;
+  std::set<link_id> unanswered_;
+};
+
+}  // namespace muster::grid_node

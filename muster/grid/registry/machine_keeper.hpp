@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/deployment/ready.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/kept_file.hpp"
+#include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/trust/machine_book.hpp"
+
+namespace muster::registry {
+
+/// Keeps the replica's `trust::machine_book`, and makes an event of each machine that joins, comes back from another
+/// address, or begins to run programs. It belongs to the replica's strand.
+class machine_keeper {
+ public:
+  struct ports {
+    event_log& log;
+    audit_trail& audit;
+    std::function<std::int64_t()> wall_clock_ms;
+  };
+
+  machine_keeper(kept_file file, ports dependencies);
+
+  void handle_node(const deployment::node_news& news);
+  /// Another replica has introduced itself.
+  void handle_replica(const std::string& name, const trust::peer& origin);
+  /// Call it in each turn, and at `next_deadline`.
+  void follow(const published_state& state, instant now);
+  /// `follow` calls it at most once a second.
+  void save();
+
+  [[nodiscard]] const trust::machine_book& book() const noexcept { return book_; }
+  [[nodiscard]] instant next_deadline() const noexcept { return is_saved_ ? instant_never : next_save_at_; }
+
+ private:
+  void note_call(const std::string& name, const trust::peer& origin, std::string trust::machine_record::*host,
+                 const std::string& daemon);
+  void note_departed_programs(const catalog::state& stored);
+  void note_forgotten(const replica_list& replicas);
+  void put(const std::string& name, trust::machine_record record);
+  void report(audit_record record);
+
+  const ports ports_;
+  trust::machine_book book_;
+  const std::function<result<void>(const bytes&)> save_;
+  catalog::state stored_;                         ///< as `follow` has last seen it
+  std::shared_ptr<const replica_list> replicas_;  ///< likewise
+  std::set<std::string> forgotten_;               ///< the agents that those replicas have listed as forgotten
+  bool is_saved_{true};
+  instant next_save_at_{};
+  std::string logged_failure_;
+};
+
+}  // namespace muster::registry

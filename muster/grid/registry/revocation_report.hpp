@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/services/problems/findings.hpp"
+#include "muster/grid/trust/machine_book.hpp"
+#include "muster/grid/trust/revocations.hpp"
+
+namespace muster::registry {
+
+/// A replica or a node that is not known to have stored a revocation.
+struct pending_daemon {
+  enum class reason : std::uint8_t { unconfirmed, absent, too_old };
+
+  std::string_view kind;  ///< "replica" or "node"
+  std::string name;
+  reason cause{};
+};
+
+/// The replicas and nodes that lack the entry, apart from the revoked machine's own.
+[[nodiscard]] std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry,
+                                                       const published_state& state,
+                                                       const std::vector<problems::replica_view>& replicas,
+                                                       const agents::lost_agents& lost);
+
+/// The programs whose descriptors the machine has had, as far as this replica knows; sorted. A server has had all.
+[[nodiscard]] std::vector<trust::deployed_program> programs_known_to(const std::string& name,
+                                                                     const trust::machine_record& machine,
+                                                                     const catalog::state& stored);
+
+/// What an operator learns of a revocation.
+struct revocation_report {
+  std::int64_t until_ms{0};
+  bool is_known{false};  ///< a machine of this name has called, or has programs
+  bool was_server{false};
+  std::vector<trust::deployed_program> programs{};
+  std::vector<pending_daemon> pending{};
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/base/executor.hpp"
+#include "muster/grid/registry/machine_keeper.hpp"
+#include "muster/grid/registry/node_registry.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/revocation_report.hpp"
+#include "muster/grid/registry/roster_keeper.hpp"
+
+namespace muster::registry {
+
+/// What a replica needs to remember whom it trusts.
+struct trust_ports {
+  kept_file machines{};
+  kept_file revocations{};
+  trust::revocations of_own_node{};  ///< those that the node in this process has stored
+  /// Closes and refuses the connections with these certificates. It is set only where the grid has roles.
+  std::function<void(const trust::revocations&)> enforce{};
+};
+
+/// A replica's revocations. It takes them from an operator and from servers that are not revoked, enforces and stores
+/// them, and only then tells other replicas and its nodes. It belongs to the replica's strand, but any thread may call
+/// `revoke` and `handle_replica`.
+class trust_keeper {
+ public:
+  struct ports {
+    executor& strand;
+    event_log& log;
+    audit_trail& audit;
+    const registry::publisher& publisher;
+    node_registry& nodes;
+    const roster_keeper& roster;
+    std::function<std::int64_t()> wall_clock_ms;
+  };
+  using revocation_done = std::function<void(const result<revocation_report>&)>;
+
+  trust_keeper(const trust_ports& outside, ports dependencies);
+
+  /// Revokes the certificates that were made for `name` until now, or until `until_ms`. Answers once all replicas and
+  /// nodes that are connected have stored that, or after some seconds. Fails with `conflict` for the master.
+  void revoke(const requester& caller, const std::string& name, std::optional<std::int64_t> until_ms,
+              revocation_done done);
+  /// Another replica has introduced itself on a connection whose certificate has been checked.
+  void handle_replica(const trust::peer& origin, const replication::self_description& sender);
+  void handle_node(const deployment::node_news& news);
+
+  /// Call it in each turn, and at `next_deadline`.
+  void turn(instant now);
+  /// Answers the waiting callers, and saves what is not saved yet.
+  void close();
+
+  [[nodiscard]] const trust::revocations& revoked() const noexcept { return revoked_; }
+  [[nodiscard]] const trust::machine_book& machines() const noexcept { return machines_.book(); }
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  struct waiting_caller {
+    std::string name;
+    instant deadline;
+    revocation_done done;
+  };
+
+  [[nodiscard]] result<void> revoke_here(const requester& caller, const std::string& name,
+                                         std::optional<std::int64_t> until_ms);
+  void take(const trust::credential& sender, const trust::revocations& offered);
+  void add(const trust::revocations& offered);
+  void save();
+  void answer_callers(instant now);
+
+  const ports ports_;
+  const std::function<result<void>(const bytes&)> save_;
+  const std::function<void(const trust::revocations&)> enforce_;
+  machine_keeper machines_;
+  trust::revocations revoked_;
+  std::shared_ptr<const replica_list> replicas_;  ///< their revocations have been taken
+  std::optional<error> save_failure_;
+  instant next_save_at_{instant_never};
+  std::vector<waiting_caller> callers_;
+  bool is_closed_{false};
+};
+
+}  // namespace muster::registry

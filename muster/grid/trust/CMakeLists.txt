@@ -1,0 +1,2 @@
+muster_folder(TOGETHER DEPENDS base)
+muster_golden(trust_test)
