@@ -253,7 +253,9 @@ result<registry::trust_ports> replica_core::open_trust(const own_node& node) {
   if (!machines || !revocations) return fail(machines ? revocations.error() : machines.error());
   registry::trust_ports out{*std::move(machines), *std::move(revocations), node.revoked};
   if (settings_.requires_roles) {
-    out.enforce = std::bind_front(&os::revocation_gate::set, ice::install_revocation_gate(setup_.communicator, log_));
+    const auto gate = ice::install_revocation_gate(setup_.communicator, log_);
+    out.enforce = std::bind_front(&os::revocation_gate::set, gate);
+    out.is_refused = std::bind_front(&os::revocation_gate::is_refused, gate);
   }
   return out;
 }

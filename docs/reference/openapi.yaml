@@ -138,7 +138,7 @@ paths:
       summary: End all certificates that were made for this name until now
       x-right: admin
       parameters:
-        - {name: until, in: query, description: "In place of now, in milliseconds since 1970", schema: {type: integer}}
+        - $ref: "#/components/parameters/until"
       responses: {"200": {$ref: "#/components/responses/Revocation"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/revocations:
     get:
@@ -499,6 +499,9 @@ components:
     rolling:
       {name: rolling, in: query, schema: {type: boolean},
        description: "Restart one server at a time, and go back at the first failure"}
+    until:
+      {name: until, in: query, schema: {type: integer},
+       description: "In place of now, in milliseconds since 1970"}
     after:
       {name: after, in: query, schema: {type: string},
        description: "The last id of the previous page"}
@@ -930,6 +933,7 @@ components:
         until_ms: {type: integer}
         known: {type: boolean, description: "The replica has met a machine of this name"}
         was_server: {type: boolean}
+        spares_last_certificate: {type: boolean, description: "The machine has shown one that was made later"}
         programs:
           description: Those whose secrets the machine has had
           type: array

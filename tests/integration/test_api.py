@@ -61,7 +61,8 @@ class ApiTest(OperatorTest):
         # Other tests call these.
         self.assertEqual({OPERATIONS[key]["operationId"] for key in OPERATIONS.keys() - api.answered},
                          {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons",
-                          "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange", "forgetNode"})
+                          "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange", "forgetNode",
+                          "revokeNode", "listRevocations"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

@@ -92,7 +92,8 @@ class ConsulTest(ServiceTest):
         Agent(slave.http_port, headers={"X-Consul-Token": writer}).register("a")
         self.assertEqual(slave.agent.get("catalog/services?token=" + reader), {"consul": [], "web": []})
         self.assertTrue(slave.agent.get("status/leader"))
-        [event] = wait_until(lambda: Api(self.master).get("/events")["events"], "it is logged")
+        [event] = wait_until(lambda: [one for one in Api(self.master).get("/events")["events"]
+                                      if one["event"] != "machine_joined"], "it is logged")
         self.assertEqual((event["event"], event["user"]), ("register_instance", "register"))
 
     def test_bad_requests_get_one_sentence_and_change_nothing(self):

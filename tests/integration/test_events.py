@@ -23,9 +23,10 @@ def run_events(*arguments: str) -> subprocess.CompletedProcess:
 
 
 def events(replica: Replica, *options: str) -> list[dict[str, Any]]:
+    """Leaves out those about machines, which no request causes."""
     result = run_events(replica.database, "--json", *options)
     assert result.returncode == 0, result.stderr
-    return [json.loads(line) for line in result.stdout.splitlines()]
+    return [one for one in map(json.loads, result.stdout.splitlines()) if not one["event"].startswith("machine_")]
 
 
 def subjects(replica: Replica, *options: str) -> list[str]:
@@ -74,9 +75,9 @@ class EventLogTest(NodeTest):
                          {(user, 2, address)})
         self.assertLess(abs(datetime.now(UTC) - datetime.fromisoformat(records[0]["time"])), timedelta(minutes=10))
         self.assertEqual([event["event"] for event in events(self.slave)], ["stop_server"])
-        self.assertEqual(run_events(f"--Ice.Config={self.master.configuration_file}").stdout.splitlines()[4],
-                         f'time={records[4]["time"]} event=signal_server subject=a '
-                         rf'user="zoë \"z\"\nevent=forged" session=2 address={address} detail=SIGCONT')
+        self.assertIn(f'time={records[4]["time"]} event=signal_server subject=a '
+                      rf'user="zoë \"z\"\nevent=forged" session=2 address={address} detail=SIGCONT',
+                      run_events(f"--Ice.Config={self.master.configuration_file}").stdout.splitlines())
 
     def test_changes_through_facets_are_recorded_without_their_values(self) -> None:
         self.start_grid()

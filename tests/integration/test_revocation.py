@@ -117,16 +117,26 @@ class RevocationTest(TheftTest):
         self.founder.start()
         self.assert_refused(stolen, self.founder)
 
+    def test_a_revoked_server_is_not_promoted_to_bring_back_its_own_data_later(self):
+        self.assertIn("Empty its data folder", self.revoke("b"))
+        self.slave.wait_log("event=no_master")
+        self.assertIn("as revoked", self.slave.muster("replicas", "promote", "b", token=self.token, status=1))
+
+    def test_an_agent_that_was_stopped_and_may_run_programs_is_named_as_away(self):
+        self.add("s", "--run-programs", self.founder).start().stop()
+        self.assertIn("when they return: node 's'", self.revoke("b"))
+
     def test_the_command_says_what_it_cannot_do(self):
         self.assertIn("'a' is the master", self.revoke("a", status=1))
         self.assertIn("check the name", self.revoke("typo"))
         self.assertIn("milliseconds", self.revoke("n", "--until", "soon", status=1))
         self.assertIn("at most a day ahead", self.revoke("n", "--until", 10**15, status=1))
+        self.assertIn("stays valid", self.revoke("b", "--until", 1_800_000_000))
         self.agent.suspend()
         self.addCleanup(self.agent.resume)
         self.assertEqual(self.founder.api(self.token).post("/nodes/x/revoke")["pending"],
                          [{"kind": "node", "name": "n", "reason": "unconfirmed"}])
-        self.assertEqual([one["name"] for one in self.slave.api().get("/revocations")], ["typo", "x"])
+        self.assertEqual([one["name"] for one in self.slave.api().get("/revocations")], ["b", "typo", "x"])
 
     def test_a_grid_without_roles_refuses_it(self):
         server = self.enterContext(AgentGrid()).add_server("a").start()
@@ -181,7 +191,8 @@ class RestoreTest(TheftTest):
         self.assert_refused(self.folder / "ca-early", self.founder)
 
         def advice():
-            return [one["message"] for one in self.founder.api().get("/problems") if one["kind"] == "revocation_missing"]
+            problems = self.founder.api().get("/problems")
+            return [one["message"] for one in problems if one["kind"] == "revocation_missing"]
 
         command = wait_until(advice, "the problem appears")[0].split("`")[1].split()
         self.connect(self.stolen, self.founder)

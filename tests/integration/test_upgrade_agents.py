@@ -258,7 +258,8 @@ class RevocationTest(AgentsTest):
         self.start_pair(MUSTER, RELEASED)
         self.add("b", RELEASED, "--server", self.server).start()
         self.assertRegex(self.server.muster("nodes", "revoke", "lost"), "too old to obey.*replica 'b'.*node 'n'")
-        wait_until(lambda: "is too old to refuse" in self.server.muster("status"), "it is a problem")
+        for daemon in ("replica 'b'", "node 'n'"):
+            wait_until(lambda: f"{daemon} is too old to refuse" in self.server.muster("status"), "it is a problem")
 
     def test_a_released_master_does_not_pretend_to_revoke(self):
         self.start_pair(RELEASED, MUSTER)

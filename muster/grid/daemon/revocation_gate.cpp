@@ -62,6 +62,7 @@ struct revocation_gate::state {
   /// Ice frees a connection's `SSL` before it closes the socket, so each of these sockets is open.
   std::map<const SSL*, connection> connections{};
   std::map<std::string, instant> next_line_at{};
+  instant refused_until{};
 };
 
 namespace {
@@ -117,9 +118,13 @@ void watch_after_handshake(const SSL* connection) {
 }
 
 /// Ice reports the alert only as an "SSL protocol error".
-void log_own_refusal(const SSL& connection) {
+void note_own_refusal(const SSL& connection) {
+  constexpr std::chrono::seconds refusal_memory{15};  // a daemon calls again sooner
   auto& gate = *gate_of(connection);
   const std::lock_guard lock{gate.mutex};
+  // Anybody can send an alert, so only that of a server counts.
+  const auto peer = gate.connections.find(&connection);
+  if (peer != gate.connections.end() && peer->second.certificate.is_server) gate.refused_until = now() + refusal_memory;
   if (!gate.is_line_due("")) return;
   gate.log.write(event{severity::error, "own_certificate_revoked"}
                      .with("address", peer_host_of(SSL_get_fd(&connection)))
@@ -130,8 +135,8 @@ void follow_connection(const SSL* connection, int step, int value) {
   constexpr int alert_kind_mask = 0xff;
   if (step == SSL_CB_HANDSHAKE_DONE) watch_after_handshake(connection);
   if (step == SSL_CB_READ_ALERT && (value & alert_kind_mask) == SSL_AD_CERTIFICATE_REVOKED) {
-    log_own_refusal(*connection);
-}
+    note_own_refusal(*connection);
+  }
 }
 
 }  // namespace
@@ -141,6 +146,11 @@ revocation_gate::revocation_gate(ssl_ctx_st* context, event_log& log) : state_{n
   SSL_CTX_set_ex_data(context, gate_index_of_context(), new gate_pointer{state_});
   SSL_CTX_set_cert_verify_callback(context, verify_unless_revoked, nullptr);
   SSL_CTX_set_info_callback(context, follow_connection);
+}
+
+bool revocation_gate::is_refused() const {
+  const std::lock_guard lock{state_->mutex};
+  return now() < state_->refused_until;
 }
 
 void revocation_gate::set(const trust::revocations& list) const {

@@ -19,6 +19,8 @@ class revocation_gate {
 
   /// When it returns, the connections with these certificates can send nothing more, and new ones are refused.
   void set(const trust::revocations& list) const;
+  /// Whether a server has refused this machine's own certificate as revoked within the last seconds.
+  [[nodiscard]] bool is_refused() const;
 
   struct state;
 

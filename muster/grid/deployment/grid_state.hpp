@@ -73,7 +73,8 @@ struct grid_state {
   catalog::named_map<std::string> rivals;      ///< a second process has lately claimed the node's name
   /// By the names of nodes with a session.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
-  /// Likewise: the revocations that each has confirmed. Those that equal `revoked` share it.
+  /// Likewise: the revocations that each has confirmed. Those that equal `revoked` share it. Null for a
+  /// node that is too old to obey them, while there are any.
   catalog::named_map<std::shared_ptr<const trust::revocations>> stored_revocations;
   std::shared_ptr<const trust::revocations> revoked;  ///< this replica's, when a node has last confirmed any
 

@@ -53,7 +53,8 @@ void grid_state_builder::expect(const std::string& node) {
 }
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
-  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load)});
+  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.origin, sanitize_load(node.hello.load),
+ node.version() >= node_protocol::version_with_revocations});
   // A node that refuses this replica calls again and again. Awaiting it each time would hide that it is missing.
   const auto [call, is_first] = unreported_.insert_or_assign(node.name(), shared_.now + shared_.settings.note_lifetime);
   if (is_first) expect(node.name());
@@ -128,6 +129,12 @@ void grid_state_builder::handle_revocations(const std::string& node, trust::revo
                                             : std::make_shared<const trust::revocations>(std::move(stored)));
 }
 
+void grid_state_builder::handle_revoked_changed() {
+  for (const auto& [name, node] : nodes_) {
+    if (!node.obeys_revocations) update_node(name);
+  }
+}
+
 void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
   set_note(current_.rivals, rivalry_ends_, node, text);
 }
@@ -193,6 +200,9 @@ void grid_state_builder::update_node(const std::string& name) {
     const auto record = make_record<active_node>(node.facts, node.origin.address, node.load, node.condition,
                                                  node.runs_programs, node.origin.certificate.may_run_programs);
     current_.nodes.set(record);
+    if (!node.obeys_revocations && shared_.revoked && !shared_.revoked->empty()) {
+      current_.stored_revocations.put(name, nullptr);
+    }
     if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
       current_.seen_nodes.set(record);
     }

@@ -35,6 +35,8 @@ class grid_state_builder {
   void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
   /// The node has stored these.
   void handle_revocations(const std::string& node, trust::revocations stored);
+  /// `shared_state::revoked` has changed.
+  void handle_revoked_changed();
   void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
   /// A client session has allocated or released the server.
@@ -61,6 +63,7 @@ class grid_state_builder {
     descriptor::node_facts facts;
     trust::peer origin;
     node_protocol::load_averages load;
+    bool obeys_revocations{false};
     reported_server_map servers{};
     std::optional<node_protocol::node_condition> condition{};
     std::optional<bool> runs_programs{};

@@ -91,6 +91,7 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
 void node_tracker::set_revocations(const trust::revocations& list) {
   shared_.revoked = std::make_shared<const trust::revocations>(list);
   sessions_.broadcast_revocations();
+  grid_.handle_revoked_changed();
 }
 
 void node_tracker::handle_stop(instant now) {

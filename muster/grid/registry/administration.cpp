@@ -74,6 +74,10 @@ void administration::promote_replica(const requester& caller, const std::string&
                                                       "master's; add it to Muster.Registry.MasterNames on each",
                                                       name)}));
   }
+  // It would begin a later term, and so replace the grid's data with its own once it has a new certificate.
+  if (!force && ports_.service.trust().is_refused()) {
+    return answer(refuse({errc::conflict, "the other servers refuse this one's certificate as revoked, so the grid goes on without it"}));
+  }
   ports_.service.roles().promote(
       name, force,
       as_admin_outcome(with_audit({caller, "promote_replica", name, force ? "forced" : ""}, std::move(answer))));

@@ -17,7 +17,7 @@ pending_daemon::reason reason_of(bool is_connected, const std::string& version) 
 
 std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry, const published_state& state,
                                          const std::vector<problems::replica_view>& replicas,
-                                         const agents::lost_agents& lost) {
+                                         const agents::lost_agents& lost, const trust::machine_book& machines) {
   std::vector<pending_daemon> out;
   for (const auto& replica : replicas) {
     const auto* active = state.replicas->find(replica.name);
@@ -27,12 +27,15 @@ std::vector<pending_daemon> find_pending(const trust::revocations::value_type& e
   std::set<std::string> nodes;
   for (const auto& node : state.nodes.nodes) nodes.emplace(node.id());
   for (const auto& agent : lost) nodes.insert(agent.name);
+  for (const auto& [name, machine] : machines.all()) {
+    if (machine.runs_programs) nodes.insert(name);
+  }
   for (const auto& application : state.view.state.applications()) {
     nodes.insert(application.owned->nodes.begin(), application.owned->nodes.end());
   }
   for (const auto& name : nodes) {
     const auto* stored = state.nodes.stored_revocations.get(name);
-    if (stored != nullptr && trust::includes(**stored, entry)) continue;
+    if (stored != nullptr && *stored && trust::includes(**stored, entry)) continue;
     const auto* node = state.nodes.nodes.find(name);
     const auto version = node != nullptr && node->condition ? node->condition->daemon.version : "";
     out.push_back(

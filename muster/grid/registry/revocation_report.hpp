@@ -25,7 +25,7 @@ struct pending_daemon {
 [[nodiscard]] std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry,
                                                        const published_state& state,
                                                        const std::vector<problems::replica_view>& replicas,
-                                                       const agents::lost_agents& lost);
+                                                       const agents::lost_agents& lost, const trust::machine_book& machines);
 
 /// The programs whose descriptors the machine has had, as far as this replica knows; sorted. A server has had all.
 [[nodiscard]] std::vector<trust::deployed_program> programs_known_to(const std::string& name,
@@ -39,6 +39,7 @@ struct revocation_report {
   bool was_server{false};
   std::vector<trust::deployed_program> programs{};
   std::vector<pending_daemon> pending{};
+  bool spares_last_certificate{false};  ///< the machine has shown one that was made after `until_ms`
 };
 
 }  // namespace muster::registry

@@ -16,6 +16,7 @@ trust_keeper::trust_keeper(const trust_ports& outside, ports dependencies)
     : ports_{std::move(dependencies)},
       save_{outside.revocations.save},
       enforce_{outside.enforce},
+      is_refused_{outside.is_refused},
       machines_{outside.machines, {ports_.log, ports_.audit, ports_.wall_clock_ms}} {
   if (!enforce_) return;
   revoked_ = trust::decode_revocations(outside.revocations.content);
@@ -114,7 +115,7 @@ void trust_keeper::answer_callers(instant now) {
     const auto& entry = *revoked_.find(caller.name);
     auto replicas = ports_.publisher.replica_views();
     ports_.publisher.add_inactive_replicas(replicas);
-    auto pending = find_pending(entry, *state, replicas, ports_.roster.lost());
+    auto pending = find_pending(entry, *state, replicas, ports_.roster.lost(), machines());
     const bool expects_more =
         std::ranges::count(pending, pending_daemon::reason::unconfirmed, &pending_daemon::cause) != 0;
     if (expects_more && now < caller.deadline) {
@@ -124,7 +125,8 @@ void trust_keeper::answer_callers(instant now) {
     const auto& machine = machines().get(caller.name);
     auto programs = programs_known_to(caller.name, machine, state->view.state);
     const bool is_known = machines().has(caller.name) || !programs.empty();
-    caller.done(revocation_report{entry.second, is_known, machine.was_server, std::move(programs), std::move(pending)});
+    caller.done(revocation_report{entry.second, is_known, machine.was_server, std::move(programs), std::move(pending),
+ /*spares_last_certificate=*/machine.newest_certificate_ms > entry.second});
   }
 }
 

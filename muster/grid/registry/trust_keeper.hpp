@@ -22,6 +22,8 @@ struct trust_ports {
   trust::revocations of_own_node{};  ///< those that the node in this process has stored
   /// Closes and refuses the connections with these certificates. It is set only where the grid has roles.
   std::function<void(const trust::revocations&)> enforce{};
+  /// Whether the other servers refuse this replica's own certificate as revoked. Any thread may call it.
+  std::function<bool()> is_refused{[] { return false; }};
 };
 
 /// A replica's revocations. It takes them from an operator and from servers that are not revoked, enforces and stores
@@ -55,6 +57,8 @@ class trust_keeper {
   /// Answers the waiting callers, and saves what is not saved yet.
   void close();
 
+  /// See `trust_ports::is_refused`.
+  [[nodiscard]] bool is_refused() const { return is_refused_(); }
   [[nodiscard]] const trust::revocations& revoked() const noexcept { return revoked_; }
   [[nodiscard]] const trust::machine_book& machines() const noexcept { return machines_.book(); }
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -76,6 +80,7 @@ class trust_keeper {
   const ports ports_;
   const std::function<result<void>(const bytes&)> save_;
   const std::function<void(const trust::revocations&)> enforce_;
+  const std::function<bool()> is_refused_;
   machine_keeper machines_;
   trust::revocations revoked_;
   std::shared_ptr<const replica_list> replicas_;  ///< their revocations have been taken

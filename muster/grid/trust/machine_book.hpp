@@ -44,6 +44,7 @@ class machine_book {
   /// An unknown machine has the default record.
   [[nodiscard]] const machine_record& get(const std::string& name) const;
   [[nodiscard]] bool has(const std::string& name) const { return machines_.contains(name); }
+  [[nodiscard]] const std::map<std::string, machine_record>& all() const noexcept { return machines_; }
   /// Returns false if that changes nothing.
   bool put(const std::string& name, machine_record record, std::int64_t now_ms);
   [[nodiscard]] bytes encode() const;

@@ -55,6 +55,7 @@ json::object describe_revocation(const std::string& name, const registry::revoca
   auto out = summarise_revocation(name, report.until_ms);
   out["known"] = report.is_known;
   out["was_server"] = report.was_server;
+  out["spares_last_certificate"] = report.spares_last_certificate;
   auto& programs = out["programs"].emplace_array();
   for (const auto& [application, server] : report.programs) {
     programs.emplace_back(json::object{{"application", text(application)}, {"server", text(server)}});

@@ -33,6 +33,10 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
 std::optional<finding> find_lost_revocation(std::string_view node, const deployment::grid_state& grid) {
   const auto* stored = grid.stored_revocations.get(node);
   if (stored == nullptr) return std::nullopt;
+  if (!*stored) {
+    return finding{kind::revocation_missing,
+                   fmt::format("node '{}' is too old to refuse revoked certificates; upgrade it", node)};
+  }
   for (const auto& entry : **stored) {
     if (trust::includes(*grid.revoked, entry)) continue;
     return finding{kind::revocation_missing,
