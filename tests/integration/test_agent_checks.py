@@ -45,15 +45,25 @@ class ScriptTest(AgentCheckTest):
 
     def test_the_exit_code_is_the_status_and_both_streams_are_the_output(self):
         self.define(good="echo out; echo err > /dev/stderr", weak="exit 1", bad="echo broken; exit 2",
-                    killed="kill -9 $$", flood="head -c 1000000 /dev/zero | tr '\\0' x")
+                    killed="kill -9 $$", flood="head -c 1000000 /dev/zero | tr '\\0' x; echo end")
         self.agent.start()
         wait_equal(lambda: all(self.checks("Output")[name] for name in ("bad", "killed")) and self.checks("Status"),
                    {"good": "passing", "weak": "warning", "bad": "critical", "killed": "critical", "flood": "passing"})
         self.assertEqual(self.checks("Output"), {"good": "out\nerr\n", "weak": "exit code 1", "bad": "broken\n",
-                                                 "killed": "signal SIGKILL", "flood": "x" * 4096})
+                                                 "killed": "signal SIGKILL", "flood": "x" * 4092 + "end\n"})
         self.assertEqual(set(self.checks("Type").values()), {"script"})
         self.assertEqual([member["Status"] for member in self.agent.consul.get("agent/members")], [1])
         self.assertNotIn("exit 1", self.agent.request("GET", "/v1/health/state/any")[2])
+
+    def test_files_load_as_in_consul_and_a_skipped_one_is_logged(self):
+        self.file.write_bytes(b'{\r"service": {"name": "db",\r"port": 8080.0}\r}')
+        (self.folder / ".hidden.json").write_text("{")
+        (self.folder / "b.hcl").write_text(r'''advertise_addr_wan_ipv4 = "10.0.0.1"
+            check { name = "c" interval = "1s" args = ["printf", "%s", "\x41${A//\\./"_"}"] }''')
+        self.agent.start()
+        wait_equal(lambda: self.checks("Output"), {"c": r'A${A//\\./"_"}'})
+        self.assertEqual(self.agent.consul.get("agent/services")["db"]["Port"], 8080)
+        self.assertIn(".hidden.json': it is skipped", self.agent.log())
 
     def test_a_script_runs_as_the_user_of_programs_without_the_token_also_after_a_kill(self):
         self.define(who='echo "$(id -u) $MUSTER_TOKEN"')

@@ -30,7 +30,6 @@ result<std::set<std::filesystem::path>> definition_files_in(const std::filesyste
   for (std::filesystem::directory_iterator next{folder, failure}, end; !failure && next != end;
        next.increment(failure)) {
     const auto& file = next->path();
-    if (file.filename().string().starts_with('.')) continue;  // editors keep their own files so
     if (std::error_code ignored; syntax_of(file) && !next->is_directory(ignored)) out.insert(file);
   }
   if (failure) return fail(errc::invalid_argument, "cannot read '{}': {}", folder.string(), failure.message());
@@ -78,9 +77,16 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   };
   std::vector<definition> all;
   for (const auto& file : *files) {
-    const auto text = os::read_text_file(file, consul::body_bytes_max);
+    if (file.filename().string().starts_with('.')) {  // editors keep their own files so
+      warn(file, "it is skipped, because its name begins with a dot");
+      continue;
+    }
+    const auto syntax = syntax_of(file).value();
+    // In HCL, a comment would go on to the end of such a file.
+    const auto line_ends = syntax == consul::file_syntax::json ? os::lone_cr::accepted : os::lone_cr::refused;
+    const auto text = os::read_text_file(file, consul::body_bytes_max, line_ends);
     if (!text) return fail(text.error());
-    auto read = consul::read_definition_file(*text, *syntax_of(file));
+    auto read = consul::read_definition_file(*text, syntax);
     if (!read) return fail(read.error().code, "'{}': {}", file.string(), read.error().message);
     for (auto& edit : read->edits) all.push_back({file, std::move(edit)});
     if (read->ignored_settings.empty()) continue;

@@ -4,10 +4,20 @@
 #include <unistd.h>
 #include <chrono>
 #include <cstdint>
+#include "muster/base/utf8.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 
 namespace muster::agent_runtime {
 namespace {
+
+/// `lead`, and as much of the end of `output` as a check's output has room for.
+std::string with_end_of(const std::string& output, const std::string& lead) {
+  const auto text = escape_invalid_utf8(output);
+  const auto room = catalog::check_output_bytes_max - lead.size();
+  auto end = std::string_view{text}.substr(text.size() - std::min(text.size(), room));
+  while (!end.empty() && utf8_length(end) == 0) end.remove_prefix(1);
+  return lead + std::string{end};
+}
 
 enum class path_role : std::uint8_t { target, way };
 
@@ -42,9 +52,9 @@ services::probe_outcome judge_script(const result<os::script_result>& ended) {
   using enum catalog::health;
   if (!ended) return {.output = ended.error().message, .is_own_failure = ended.error().code == errc::limit_exceeded};
   const auto& [exit_code, cause, output] = *ended;
-  if (!exit_code) return {critical, output.empty() ? cause : cause + ": " + output};
+  if (!exit_code) return {critical, output.empty() ? cause : with_end_of(output, cause + ": ")};
   const auto status = exit_code == 0 ? passing : exit_code == 1 ? warning : critical;
-  return {status, output.empty() && status != passing ? cause : output, /*was_heard=*/true};
+  return {status, output.empty() && status != passing ? cause : with_end_of(output, /*lead=*/""), /*was_heard=*/true};
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 
 namespace muster::os {
 
-result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max) {
+result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max, lone_cr line_ends) {
   const auto content = read_file(file, bytes_max);
   if (!content) return fail(content.error());
   std::string text{content->begin(), content->end()};
@@ -17,7 +17,8 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
                 file.string());
   }
   // Refuse "a\rb", whose lines are separated by CR alone. Accept "a\r", a single line with a trailing CR.
-  if (text.find('\n') == std::string::npos && text.find('\r') < trim_back(text, " \t\r").size()) {
+  if (line_ends == lone_cr::refused && text.find('\n') == std::string::npos &&
+      text.find('\r') < trim_back(text, " \t\r").size()) {
     return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
   }
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";

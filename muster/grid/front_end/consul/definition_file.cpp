@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json/parser.hpp>
+#include <cmath>
 #include <utility>
 #include "muster/base/trim.hpp"
 #include "muster/grid/front_end/consul/field_reader.hpp"
@@ -12,26 +13,29 @@ namespace {
 
 /// The names in the reference of Consul's configuration. Any other name may be a misspelt `service`, and is refused.
 constexpr std::string_view agent_settings =
-    " acl acl_agent_master_token acl_agent_token acl_datacenter acl_default_policy acl_down_policy acl_master_token"
-    " acl_replication_token acl_token acl_ttl addresses advertise_addr advertise_addr_ipv4 advertise_addr_ipv6"
-    " advertise_addr_wan advertise_reconnect_timeout alt_domain audit auto_config auto_encrypt auto_reload_config"
+    " acl acl_agent_master_token acl_agent_token acl_datacenter acl_default_policy acl_down_policy"
+    " acl_enable_key_list_policy acl_enforce_version_8 acl_master_token acl_replication_token acl_token acl_ttl"
+    " addresses advertise_addr advertise_addr_ipv4 advertise_addr_ipv6 advertise_addr_wan advertise_addr_wan_ipv4"
+    " advertise_addr_wan_ipv6 advertise_reconnect_timeout alt_domain audit auto_config auto_encrypt auto_reload_config"
     " autopilot bind_addr bootstrap bootstrap_expect ca_file ca_path cache cert_file check_output_max_size"
     " check_update_interval client_addr cloud config_entries connect data_dir datacenter default_intention_policy"
     " default_query_time disable_anonymous_signature disable_coordinates disable_host_node_id"
     " disable_http_unprintable_char_filter disable_keyring_file disable_remote_exec disable_update_check"
     " discard_check_output discovery_max_stale dns_config domain enable_acl_replication enable_agent_tls_for_checks"
-    " enable_central_service_config enable_debug enable_local_script_checks enable_script_checks enable_syslog encrypt"
-    " encrypt_verify_incoming encrypt_verify_outgoing experiments gossip_lan gossip_wan http_config key_file"
-    " leave_on_terminate license_path limits locality log_file log_json log_level log_rotate_bytes log_rotate_duration"
-    " log_rotate_max_files max_query_time node_id node_meta node_name partition peering performance pid_file ports"
-    " primary_datacenter primary_gateways protocol raft_logstore raft_protocol raft_snapshot_interval"
-    " raft_snapshot_threshold raft_trailing_logs read_replica reconnect_timeout reconnect_timeout_wan recursors"
-    " rejoin_after_leave retry_interval retry_interval_wan retry_join retry_join_wan retry_max retry_max_wan rpc"
-    " segment serf_lan serf_wan server server_name server_rejoin_age_max session_ttl_min skip_leave_on_interrupt"
-    " start_join start_join_wan syslog_facility tagged_addresses telemetry tls tls_cipher_suites tls_min_version"
-    " tls_prefer_server_cipher_suites translate_wan_addrs ui ui_config ui_content_path ui_dir unix_sockets"
-    " use_streaming_backend verify_incoming verify_incoming_https verify_incoming_rpc verify_outgoing"
-    " verify_server_hostname watches ";
+    " enable_central_service_config enable_debug enable_local_script_checks enable_script_checks enable_syslog"
+    " enable_xds_load_balancing encrypt encrypt_verify_incoming encrypt_verify_outgoing experiments gossip_lan"
+    " gossip_wan http_config key_file leave_on_terminate license_path license_poll_base_time license_poll_max_time"
+    " license_update_base_time license_update_max_time limits locality log_file log_json log_level log_rotate_bytes"
+    " log_rotate_duration log_rotate_max_files max_query_time node_id node_meta node_name non_voting_server partition"
+    " peering performance pid_file ports primary_datacenter primary_gateways primary_gateways_interval protocol"
+    " raft_boltdb raft_logstore raft_prevote_disabled raft_protocol raft_snapshot_interval raft_snapshot_threshold"
+    " raft_trailing_logs read_replica reconnect_timeout reconnect_timeout_wan recursors rejoin_after_leave reporting"
+    " retry_interval retry_interval_wan retry_join retry_join_wan retry_max retry_max_wan rpc segment segments"
+    " serf_lan serf_lan_allowed_cidrs serf_wan serf_wan_allowed_cidrs server server_name server_rejoin_age_max"
+    " session_ttl_min skip_leave_on_interrupt snapshot_agent start_join start_join_wan syslog_facility"
+    " tagged_addresses telemetry tls tls_cipher_suites tls_min_version tls_prefer_server_cipher_suites"
+    " translate_wan_addrs ui ui_config ui_content_path ui_dir unix_sockets use_streaming_backend verify_incoming"
+    " verify_incoming_https verify_incoming_rpc verify_outgoing verify_server_hostname watches xds ";
 
 result<json::value> parse_json_file(std::string_view text) {
   if (trim(text, " \t\r\n").empty()) return json::value(json::object{});
@@ -43,6 +47,8 @@ result<json::value> parse_json_file(std::string_view text) {
   }
   return parser.release();
 }
+
+bool is_whole(double number) { return std::abs(number) < 1e15 && std::trunc(number) == number; }
 
 /// In Consul's files a block may stand for a list of one, and a list of blocks for their union. This gives a block the
 /// form of a request, with all its services and checks in the lists `services` and `checks`.
@@ -72,6 +78,8 @@ json::value in_plain_form(const json::value& block, bool may_have_lists) {
     add_members(block.get_object());
   } else if (list != nullptr && !list->empty() && std::all_of(list->begin(), list->end(), is_block)) {
     for (const auto& one : *list) add_members(one.get_object());
+  } else if (const auto* number = block.if_double(); number != nullptr && is_whole(*number)) {
+    return static_cast<std::int64_t>(*number);  // some generators write a port as 8080.0
   } else {
     return block;
   }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
+#include <charconv>
+#include <climits>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,10 +17,17 @@ namespace {
 
 namespace json = boost::json;
 
+std::optional<std::uint32_t> number_in(std::string_view digits, int base) {
+  std::uint32_t out = 0;
+  const auto [end, failure] = std::from_chars(digits.begin(), digits.end(), out, base);
+  return failure == std::errc{} && end == digits.end() ? std::optional{out} : std::nullopt;
+}
+
 /// Reads a file by recursive descent. It is used once.
 class hcl_parser {
  public:
-  explicit hcl_parser(std::string_view text) : text_{text}, rest_{text} {}
+  /// With `knows_braces`, all from `${` to the matching `}` is taken as it stands, also quotes and backslashes.
+  hcl_parser(std::string_view text, bool knows_braces) : text_{text}, rest_{text}, knows_braces_{knows_braces} {}
 
   /// Reads up to and with the closing brace, or at depth 0 to the end.
   result<json::value> read_items(std::size_t depth) {
@@ -26,7 +36,7 @@ class hcl_parser {
       const auto key = read_key();
       auto value = key ? read_item_value(depth) : fail(key.error());
       if (!value) return value;
-      if (!add(out, *key, *std::move(value))) return expected("a name that has no value yet");
+      if (!add(out, *key, *std::move(value))) return expected("either values or blocks under one name");
       take(",");
     }
     return json::value(std::move(out));
@@ -36,7 +46,11 @@ class hcl_parser {
   static bool add(json::object& to, const std::string& key, json::value value) {
     auto* known = to.if_contains(key);
     if (known == nullptr) return to.emplace(key, std::move(value)).second;
-    if (!known->is_structured() || !value.is_structured()) return false;
+    if (known->is_structured() != value.is_structured()) return false;
+    if (!known->is_structured()) {
+      *known = std::move(value);
+      return true;
+    }
     if (known->is_object()) {
       auto first = std::move(*known);
       known->emplace_array().push_back(std::move(first));
@@ -71,8 +85,12 @@ class hcl_parser {
     const auto as_value = [](const std::string& text) { return json::value(json::string_view{text}); };
     if (take("<<")) return read_here_document().map(as_value);
     if (take("\"")) return read_string().map(as_value);
+    const auto word = read_word();
+    if (const auto number = word.starts_with("0x") ? number_in(word.substr(2), 16) : std::nullopt) {
+      return json::value(std::int64_t{*number});
+    }
     json::error_code failure;
-    auto plain = json::parse(read_word(), failure);
+    auto plain = json::parse(word, failure);
     if (failure || plain.is_null()) return expected("a number, true, false, a list, a block or a text in quotes");
     return plain;
   }
@@ -95,22 +113,58 @@ class hcl_parser {
     return std::string{word};
   }
 
-  /// The opening quote has been taken. The escapes are those of JSON, which HCL shares.
+  /// The opening quote has been taken.
   result<std::string> read_string() {
-    std::string quoted{'"'};
-    for (; !rest_.starts_with('"'); rest_.remove_prefix(1)) {
-      if (rest_.empty() || rest_.starts_with('\n')) return expected("a closing quote");
-      if (rest_.starts_with("\\\"") || rest_.starts_with("\\\\")) {
-        quoted += '\\';
-        rest_.remove_prefix(1);
+    std::string out;
+    for (std::size_t open_braces = 0; open_braces != 0 || !rest_.starts_with('"');) {
+      if (rest_.empty() || (open_braces == 0 && rest_.starts_with('\n'))) return expected("a closing quote");
+      if (open_braces == 0 && rest_.starts_with('\\')) {
+        if (!read_escape(out)) return expected(R"(an escape such as \\ or \n)");
+        continue;
       }
-      rest_.starts_with('\t') ? quoted += "\\t" : quoted += rest_.front();
+      const bool opens = rest_.starts_with('{') && (open_braces != 0 || (knows_braces_ && follows_dollar()));
+      if (opens) ++open_braces;
+      if (rest_.starts_with('}') && open_braces != 0) --open_braces;
+      out += rest_.front();
+      rest_.remove_prefix(1);
     }
     rest_.remove_prefix(1);
-    json::error_code failure;
-    const auto text = json::parse(quoted + '"', failure);
-    if (failure) return expected(R"(UTF-8, and escapes such as \\ or \n)");
-    return std::string{text.get_string()};
+    if (utf8_prefix_length(out) != out.size()) return expected("UTF-8");
+    return out;
+  }
+
+  [[nodiscard]] bool follows_dollar() const { return text_.substr(0, text_.size() - rest_.size()).ends_with('$'); }
+
+  /// The escapes are those of Go and of JSON.
+  bool read_escape(std::string& out) {
+    constexpr std::string_view letters = R"(abfnrtv\"/)";
+    constexpr std::string_view meanings = "\a\b\f\n\r\t\v\\\"/";
+    if (rest_.size() > 1 && letters.find(rest_[1]) != letters.npos) {
+      out += meanings[letters.find(rest_[1])];
+      rest_.remove_prefix(2);
+      return true;
+    }
+    auto code = read_code("\\x", /*digits=*/2, /*base=*/16);
+    if (!code) code = read_code("\\", /*digits=*/3, /*base=*/8);
+    if (code) out += static_cast<char>(*code);
+    if (code) return *code <= UCHAR_MAX;
+    code = read_code("\\u", /*digits=*/4, /*base=*/16);
+    if (!code) code = read_code("\\U", /*digits=*/8, /*base=*/16);
+    if (code >= 0xD800U && code < 0xDC00U) {
+      const auto low = read_code("\\u", /*digits=*/4, /*base=*/16).value_or(0);
+      if (low >= 0xDC00U && low < 0xE000U) code = 0x10000U + ((code.value() - 0xD800U) << 10U) + (low - 0xDC00U);
+    }
+    if (!code || *code > 0x10FFFFU || (*code >= 0xD800U && *code < 0xE000U)) return false;
+    append_utf8(out, *code);
+    return true;
+  }
+
+  /// Takes nothing unless `lead` and so many digits follow.
+  std::optional<std::uint32_t> read_code(std::string_view lead, std::size_t digits, int base) {
+    if (!rest_.starts_with(lead) || rest_.size() < lead.size() + digits) return std::nullopt;
+    const auto code = number_in(rest_.substr(lead.size(), digits), base);
+    if (code) rest_.remove_prefix(lead.size() + digits);
+    return code;
   }
 
   /// `<<` has been taken. After `<<-`, the lines lose the indentation of the closing word.
@@ -175,10 +229,17 @@ class hcl_parser {
 
   const std::string_view text_;
   std::string_view rest_;
+  const bool knows_braces_;
 };
 
 }  // namespace
 
-result<json::value> parse_hcl(std::string_view text) { return hcl_parser{text}.read_items(/*depth=*/0); }
+result<json::value> parse_hcl(std::string_view text) {
+  auto parsed = hcl_parser{text, /*knows_braces=*/true}.read_items(/*depth=*/0);
+  if (parsed) return parsed;
+  // Consul refuses a `${` that is not closed, but such a file has always loaded here.
+  auto plain = hcl_parser{text, /*knows_braces=*/false}.read_items(/*depth=*/0);
+  return plain ? plain : parsed;
+}
 
 }  // namespace muster::consul

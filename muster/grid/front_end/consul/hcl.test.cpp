@@ -32,9 +32,19 @@ TEST(hcl, a_here_document_may_be_indented) {
   EXPECT_EQ(json_of_hcl("a = <<END\n x\nEND\nb = <<-END\r\n   y\r\n  END\r\n"), R"({"a":" x\n","b":" y\n"})");
 }
 
+TEST(hcl, what_stands_in_braces_after_a_dollar_reaches_a_script_unchanged) {
+  EXPECT_EQ(json_of_hcl(R"(a = "\\${H//\\./_} ${N:-"{a} b"}\\")"), R"({"a":"\\${H//\\\\./_} ${N:-\"{a} b\"}\\"})");
+  EXPECT_EQ(json_of_hcl("a { b = \"${\"\n}"), R"({"a":{"b":"${"}})");
+}
+
+TEST(hcl, it_has_the_escapes_and_numbers_of_go_and_a_later_value_wins) {
+  EXPECT_EQ(json_of_hcl(R"(a = "\101\x42\u00e4\xc3\xa4\U0001F600\ud83d\ude00\/" b = 1 b = 0x50)"),
+            R"({"a":"ABää😀😀/","b":80})");
+}
+
 TEST(hcl, an_error_names_its_line) {
   for (const std::string wrong : {"b", "b = ", "b = word", "b = \"x", "b = \"\\q\"", "b = [1 2]", "b { c = 1", "}",
-                                  "a = 2", "b = <<END", "/* open", "b = \"\xff\""}) {
+                                  "a {}", "b = \"\\400\"", "b = \"\\ud800\"", "b = <<END", "/* open", "b = \"\xff\""}) {
     EXPECT_THAT(json_of_hcl("a = 1\n" + wrong), testing::StartsWith("line 2 is not HCL")) << wrong;
   }
   EXPECT_THAT(json_of_hcl("a = " + std::string(100'000, '[')), testing::HasSubstr("at most 32 levels"));

@@ -22,11 +22,12 @@ namespace {
 /// How soon a waiting thread notices its timeout, or the end of the runner.
 constexpr int script_poll_interval_ms = 50;
 
-/// Reads once, and keeps what fits. Returns false at the end of the pipe.
+/// Reads once, and keeps the last `bytes_max` bytes. Returns false at the end of the pipe.
 bool read_script_output(int pipe, std::string& output, std::size_t bytes_max) {
-  std::array<char, 16384> piece{};
+  std::array<char, 65536> piece{};  // all that a pipe holds
   const auto size = ::read(pipe, piece.data(), piece.size());
-  if (size > 0) output.append(piece.data(), std::min(static_cast<std::size_t>(size), bytes_max - output.size()));
+  if (size > 0) output.append(piece.data(), static_cast<std::size_t>(size));
+  if (output.size() > bytes_max) output.erase(0, output.size() - bytes_max);
   return size != 0;
 }
 

@@ -31,7 +31,7 @@ struct script_request {
 struct script_result {
   std::optional<int> exit_code{};  ///< nothing after a signal or a timeout
   std::string cause{};             ///< "exit code 3", "no result within 30s"
-  std::string output{};            ///< the beginning of both streams
+  std::string output{};            ///< the end of both streams
 };
 
 /// Runs short commands, each watched by a thread of its own. At its timeout a command is killed with its descendants.
