@@ -18,6 +18,7 @@
 #include "muster/base/url.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/registry/release.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
@@ -31,14 +32,9 @@ constexpr std::chrono::seconds agent_change_timeout{300};
 /// A rollout takes as long as its servers need.
 constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
 
-bool waits_for_servers(const api::request& asked) {
-  return asked.method == "POST" &&
-         (asked.target.starts_with("/api/v1/applications/") || asked.target.find("wait=true") != std::string::npos);
-}
-
 std::chrono::seconds timeout_of(const api::request& asked) {
   if (asked.method == "GET") return agent_read_timeout;
-  return waits_for_servers(asked) ? agent_rollout_timeout : agent_change_timeout;
+  return api::waits_for_servers(asked.target) ? agent_rollout_timeout : agent_change_timeout;
 }
 
 std::string environment_value(const char* name) {
@@ -141,7 +137,7 @@ result<api::response> agent_client::call(const api::request& asked) const {
                              .tls = {.ca_file = authority_file_}};
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
-  if (waits_for_servers(asked)) request.interruption = silence_.get_token();
+  if (request.timeout == agent_rollout_timeout) request.interruption = silence_.get_token();
   auto answer = arbiter::call_url(request);
   if (!answer) {
     const auto& [code, reason] = answer.error();

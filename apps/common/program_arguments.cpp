@@ -102,6 +102,19 @@ void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string,
                       "The password. Other users can see a command line, so prefer a token or a configuration file.");
 }
 
+void add_stable_option(CLI::App& parser, std::string& time) {
+  parser
+      .add_option("--stable", time,
+                  "How long each new server must keep passing before the update goes on, up to 24h. Default: 0s.")
+      ->type_name("TIME")
+      ->check(check_delay);
+}
+
+void add_down_option(CLI::App& parser, bool& allows_down_nodes) {
+  parser.add_flag("--allow-down", allows_down_nodes,
+                  "Go on although a node is down. It gets the change when it returns.");
+}
+
 std::string check_delay(const std::string& value) {
   const bool is_valid = parse_duration(value) && parse_integer(value).value_or(0) == 0;
   return is_valid ? "" : "expected a time with a unit, such as 30s";

@@ -48,6 +48,10 @@ inline constexpr const char* connection_options_title = "Connection options";
 /// Adds the options that say where and as whom to log in. Each appends its property.
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
 
+/// `--stable` and `--allow-down`, for the commands that deploy.
+void add_stable_option(CLI::App& parser, std::string& time);
+void add_down_option(CLI::App& parser, bool& allows_down_nodes);
+
 /// CLI11's validator for `--delay`: the complaint, or an empty text.
 [[nodiscard]] std::string check_delay(const std::string& value);
 

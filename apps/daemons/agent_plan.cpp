@@ -329,7 +329,7 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   if (plan.options.runs_programs && !plan.may_run_programs) {
     out += "\nThis agent runs no programs, because its certificate was made with --no-programs.\n";
   }
-  if (settings.default_user == "root") out += "Deployed programs run as root.\n";
+  if (settings.programs.default_user == "root") out += "Deployed programs run as root.\n";
   out += "\nTry:\n";
   if (url != "http://127.0.0.1:8500") out += fmt::format("  export MUSTER_ADDR={}\n", url);
   out += "  muster status\n";

@@ -19,7 +19,7 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
           *node.agent,
           std::filesystem::path{node.data_directory} / "muster" / "services",
           node.registry ? arbiter::endpoints_of(node.registry->arbiter) : std::vector<std::string>{},
-          node.default_user};
+          node.programs.default_user};
 }
 
 agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {

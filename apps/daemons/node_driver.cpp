@@ -56,13 +56,15 @@ result<void> node_driver::open() {
   const auto on_output_lost = [this](const error& cause) {
     log_.write(event{severity::warning, "output_not_kept"}.with("message", cause.message));
   };
-  auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root,
-                                     settings_.output_bytes_max, /*copier_program=*/"/proc/self/exe"},
-                                    {.done = input_callback(&grid_node::node::handle_action_done),
-                                     .ended = input_callback(&grid_node::node::handle_process_ended),
-                                     .replaced = input_callback(&grid_node::node::handle_process_replaced),
-                                     .trash_failed = on_trash_failed,
-                                     .output_lost = on_output_lost});
+  auto host = os::server_host::open(
+      {settings_.data_directory, settings_.output_directory, settings_.allows_root, settings_.output_bytes_max,
+       /*copier_program=*/"/proc/self/exe", settings_.programs.environment_folder,
+       settings_.agent ? settings_.agent->output_kept_time : std::chrono::seconds{}},
+      {.done = input_callback(&grid_node::node::handle_action_done),
+       .ended = input_callback(&grid_node::node::handle_process_ended),
+       .replaced = input_callback(&grid_node::node::handle_process_replaced),
+       .trash_failed = on_trash_failed,
+       .output_lost = on_output_lost});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
   return recall();
@@ -100,7 +102,7 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
                                    .overrides = settings_.properties_override,
                                    .output_directory = host_->output_directory().string(),
                                    .redirects_error_to_output = settings_.redirects_error_to_output,
-                                   .default_user = settings_.default_user,
+                                   .default_user = settings_.programs.default_user,
                                    .local_locator = local_locator_ != nullptr ? local_locator_->proxy() : ""},
           .wait_time = settings_.wait_time,
           .disable_on_failure = settings_.disable_on_failure,
@@ -273,6 +275,11 @@ void node_driver::inspect(const grid_node::inspection_job& job) {
   };
   // A descriptor may name any file as its log.
   if (job.server && !settings_.runs_programs) return done(fail(no_programs()));
+  if (const auto* read = std::get_if<node_protocol::file_read>(&job.content);
+      job.server && read != nullptr && read->log == node_protocol::last_lines_log) {
+    const auto offset = host_->last_start_of(job.server->id).error_offset;
+    return inspector_.read_error_output({job.server, offset}, settings_.allows_root, done);
+  }
   inspector_.perform(job, settings_.allows_root, done);
 }
 

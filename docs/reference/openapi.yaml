@@ -271,6 +271,9 @@ paths:
         - $ref: "#/components/parameters/rolling"
         - $ref: "#/components/parameters/delay"
         - $ref: "#/components/parameters/force"
+        - $ref: "#/components/parameters/stable"
+        - $ref: "#/components/parameters/allow-down"
+        - $ref: "#/components/parameters/if-tag"
       requestBody: {$ref: "#/components/requestBodies/Application"}
       responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}:
@@ -291,7 +294,37 @@ paths:
       operationId: resumeRollout
       summary: Drive an unfinished rollout to its end
       x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/allow-down"
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/{name}/versions:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: listVersions
+      summary: The versions that the grid keeps, the oldest first
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Versions"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/{name}/rollback:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: describeRollback
+      summary: What going back to a version would change
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/version"
+      responses: {"200": {$ref: "#/components/responses/Rollback"}, default: {$ref: "#/components/responses/Error"}}
+    post:
+      operationId: rollBack
+      summary: Deploy an earlier version as a rolling update
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/force"
+        - $ref: "#/components/parameters/delay"
+        - $ref: "#/components/parameters/stable"
+        - $ref: "#/components/parameters/allow-down"
+        - $ref: "#/components/parameters/if-tag"
+      responses: {"200": {$ref: "#/components/responses/Rollback"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}/undo:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
@@ -322,6 +355,9 @@ paths:
         - $ref: "#/components/parameters/rolling"
         - $ref: "#/components/parameters/delay"
         - $ref: "#/components/parameters/force"
+        - $ref: "#/components/parameters/stable"
+        - $ref: "#/components/parameters/allow-down"
+        - $ref: "#/components/parameters/if-tag"
       requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
       responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/groups:
@@ -468,7 +504,7 @@ components:
     force:
       {name: force, in: query, schema: {type: boolean},
        description: "Even if a drain leaves a replica group or a deployed service without a member,
-         a sync ends a running rollout, or a promotion loses changes"}
+         a sync ends a running rollout, a rollback deletes data, or a promotion loses changes"}
     id:
       {name: id, in: query, schema: {type: array, items: {type: string}},
        description: "Ids, or patterns such as till-*"}
@@ -483,7 +519,7 @@ components:
        description: "Only the members of this replica group, or else of this deployed service"}
     file:
       {name: file, in: query, schema: {type: string, default: stderr},
-       description: "stdout, stderr, or a log that the descriptor lists"}
+       description: "stdout, stderr, output for both with their times, or a log that the descriptor lists"}
     lines:
       {name: lines, in: query, schema: {type: integer, default: 100},
        description: "Begin with so many last lines; -1 for all"}
@@ -499,6 +535,18 @@ components:
     rolling:
       {name: rolling, in: query, schema: {type: boolean},
        description: "Restart one server at a time, and go back at the first failure"}
+    stable:
+      {name: stable, in: query, schema: {type: string},
+       description: "How long each server must keep passing, up to 24h"}
+    allow-down:
+      {name: allow-down, in: query, schema: {type: boolean},
+       description: "Go on without the servers whose nodes are down"}
+    if-tag:
+      {name: if-tag, in: query, schema: {type: string},
+       description: "Refuse unless the application still has this `tag`; with `none`, unless it is new"}
+    version:
+      {name: version, in: query, schema: {type: integer},
+       description: "By default the one before the current one"}
     until:
       {name: until, in: query, schema: {type: integer},
        description: "In place of now, in milliseconds since 1970"}
@@ -584,6 +632,12 @@ components:
     Change:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}
+    Versions:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Version"}}}}
+    Rollback:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Rollback"}}}
     EventPage:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/EventPage"}}}
@@ -822,6 +876,27 @@ components:
         rollout: {oneOf: [{$ref: "#/components/schemas/Rollout"}, {type: "null"}]}
         problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
         descriptor: {type: object}
+        tag: {type: string, description: "Each change of the descriptor replaces it"}
+    Version:
+      type: object
+      required: [version, deployed, deployed_by, current, command]
+      properties:
+        version: {type: integer}
+        deployed: {type: string, format: date-time}
+        deployed_by: {type: string}
+        current: {type: boolean}
+        command: {type: [array, "null"], items: {type: string}, description: "Of `muster run`, and only for `admin`"}
+    Rollback:
+      type: object
+      required: [name, version, tag, outcome, servers, deletes_data_of]
+      properties:
+        name: {type: string}
+        version: {type: integer}
+        tag: {type: string, description: "That of the application before the rollback"}
+        outcome: {type: string}
+        servers: {$ref: "#/components/schemas/ServerChanges"}
+        deletes_data_of: {type: array, items: {type: string}}
+        changes: {type: array, items: {$ref: "#/components/schemas/ValueChange"}}
     Rollout:
       type: object
       required: [switched, total, failure]
@@ -859,6 +934,7 @@ components:
         restarted: {type: array, items: {type: string}}
         untouched: {type: array, items: {type: string}}
     ValueChange:
+      description: Of a list, it has only the items that have gone or come
       type: object
       required: [path, before, after]
       properties:

@@ -113,7 +113,8 @@ std::string checker::find_witness(const machine& master, const std::string& id) 
     const bool answers = one->has_daemon() && grid_.net.reaches(one->index(), master.index()) && !is_broken(*one) &&
                          is_linked_for_.at(one->index()).at(master.index()) >= reconnection_time &&
                          run_.now() - one->launched_at() >= boot_time;
-    if (!answers) continue;
+    // A node that refuses this replica cannot be asked, and does not follow it afterwards either.
+    if (!answers || master.state()->nodes.complaints.get(one->name()) != nullptr) continue;
     if (one->index() == known.machine && known.is_delivered) return "node " + one->name();
     const auto& stored = one->disk.database;
     if (known.wanted != 0 && stored.provenance == provenance::grid && version_in(stored.programs, id) == known.wanted) {

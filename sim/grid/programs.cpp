@@ -4,6 +4,8 @@
 #include <memory>
 #include <vector>
 
+#include "muster/grid/catalog/descriptor/copies.hpp"
+
 namespace muster::sim::grid {
 namespace {
 
@@ -18,6 +20,18 @@ version version_in_command(const std::string& id, const std::vector<std::string>
   return options == options_of(id, number) ? number : 0;
 }
 
+std::shared_ptr<IceGrid::ServerDescriptor> server_of(const std::string& application, const std::string& id,
+                                                     version number) {
+  auto server = std::make_shared<IceGrid::ServerDescriptor>();
+  server->id = id;
+  server->exe = "/bin/program";
+  server->options = options_of(id, number);
+  server->activation = "always";
+  server->propertySet.properties = {
+      {"Muster.Ice", "0"}, {"Muster.Service.Name", application}, {"Muster.Service.Port", "8080"}};
+  return server;
+}
+
 }  // namespace
 
 IceGrid::ApplicationDescriptor descriptor_of(const std::string& application,
@@ -25,14 +39,21 @@ IceGrid::ApplicationDescriptor descriptor_of(const std::string& application,
   IceGrid::ApplicationDescriptor out;
   out.name = application;
   for (const auto& [machine, number] : copies) {
-    auto server = std::make_shared<IceGrid::ServerDescriptor>();
-    server->id = program{application, machine}.id();
-    server->exe = "/bin/program";
-    server->options = options_of(server->id, number);
-    server->activation = "always";
-    server->propertySet.properties = {
-        {"Muster.Ice", "0"}, {"Muster.Service.Name", application}, {"Muster.Service.Port", "8080"}};
-    out.nodes[std::string{machine_names.at(machine)}].servers.push_back(std::move(server));
+    out.nodes[std::string{machine_names.at(machine)}].servers.push_back(
+        server_of(application, program{application, machine}.id(), number));
+  }
+  return out;
+}
+
+IceGrid::ApplicationDescriptor descriptor_with_copies(const std::string& application, version number,
+                                                      const std::set<node_index>& copies) {
+  IceGrid::ApplicationDescriptor out;
+  out.name = application;
+  out.description = descriptor::run_description;
+  out.serverTemplates["program"] = {server_of(application, application + "-${copy}", number), {"copy"}, {}};
+  for (const auto machine : copies) {
+    const std::string name{machine_names.at(machine)};
+    out.nodes[name].serverInstances.push_back({"program", {{"copy", name}}, {}, {}});
   }
   return out;
 }

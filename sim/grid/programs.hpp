@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include <IceGrid/Descriptor.h>
@@ -36,6 +37,9 @@ using versions = std::map<std::string, version>;
 
 [[nodiscard]] IceGrid::ApplicationDescriptor descriptor_of(const std::string& application,
                                                            const std::map<node_index, version>& copies);
+/// In the form of `muster run`.
+[[nodiscard]] IceGrid::ApplicationDescriptor descriptor_with_copies(const std::string& application, version number,
+                                                                    const std::set<node_index>& copies);
 [[nodiscard]] versions versions_in(const catalog::state& stored);
 /// 0 if the plan's command is none that `descriptor_of` makes.
 [[nodiscard]] version version_of(const descriptor::server_plan& plan);

@@ -2,6 +2,7 @@
 
 #include "sim/grid/checker.hpp"
 #include "sim/grid/fault_injector.hpp"
+#include "sim/grid/releases.hpp"
 #include "sim/grid/remedies.hpp"
 #include "sim/grid/theft.hpp"
 #include "sim/grid/workload.hpp"
@@ -57,6 +58,7 @@ class grid_run {
     run_.clock.after(seconds{1}, [this, next = std::move(next), deadline] {
       auto illness = admin_.is_busy() ? "the administrator is busy" : checker_.find_illness();
       if (illness.empty()) illness = theft_.find_illness();
+      if (illness.empty()) illness = releases_.find_illness();
       if (illness.empty()) return next();
       if (run_.now() >= deadline) return run_.report_violation("the grid does not heal: {}", illness);
       await_health(next, deadline);
@@ -78,6 +80,7 @@ class grid_run {
     workload_.start(end);
     faults_.start(end);
     theft_.start(end);
+    releases_.start(end);
     run_.clock.at(end, [this] {
       remedies_.start();
       await_health([this] { deploy_last(); });
@@ -110,6 +113,7 @@ class grid_run {
   workload workload_{grid_, ledger_, admin_};
   fault_injector faults_{grid_, ledger_, admin_};
   theft theft_{grid_, admin_};
+  releases releases_{grid_, ledger_, admin_};
   remedies remedies_{grid_, ledger_, admin_};
 };
 
@@ -117,7 +121,7 @@ class grid_run {
 
 std::vector<std::string_view> sabotage_names() {
   return {"none",          "hides_terms",   "hides_missing_changes", "node_forgets_grid", "node_loses_plans",
-          "forces_copies", "ignores_disks", "stops_on_failure",      "loses_revocations"};
+          "forces_copies", "ignores_disks", "stops_on_failure",      "loses_revocations", "writes_back_blindly"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return grid_run{seed, options}.run(); }

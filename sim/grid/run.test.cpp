@@ -31,6 +31,7 @@ TEST(simulated_grid, reports_the_promise_that_each_sabotage_breaks) {
   EXPECT_TRUE(is_found(sabotage::stops_on_failure, "stops the healthy program"));
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "accepts the revoked certificate"));
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "obeys the revoked certificate"));
+  EXPECT_TRUE(is_found(sabotage::writes_back_blindly, "by scaler"));
 }
 
 TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {

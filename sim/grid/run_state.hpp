@@ -31,12 +31,14 @@ struct run_state {
       : defect{static_cast<sabotage>(options.defect)},
         has_arbiter{seed % 3 == 0},
         has_roles{seed % 4 == 0},
+        has_releases{seed % 5 == 0},
         random{seed},
         log{options.trace} {}
 
   const sabotage defect;
   const bool has_arbiter;
   const bool has_roles;
+  const bool has_releases;
   prng random;
   trace log;
   scheduler clock{};

@@ -138,8 +138,10 @@ class AgentTest(RunTest):
             self.assertEqual(result.returncode, status, result.stderr)
             return json.loads(result.stdout)
         for is_changed in (True, False):
-            self.assertEqual(deploy("--copies", 2, *WEB),
-                             {"name": "web", "copies": 2, "passing": 2, "asleep": 0, "changed": is_changed})
+            report = deploy("--copies", 2, *WEB)
+            self.assertEqual(bool(report.pop("changes")), is_changed)
+            self.assertEqual(report,
+                             {"name": "web", "copies": 2, "passing": 2, "asleep": 0, "away": 0, "changed": is_changed})
         self.assertEqual(deploy("--print", *WEB),
                          {"name": "web", "descriptor": self.muster("run", "web", "--print", *WEB)})
 

@@ -66,6 +66,20 @@ class ConsoleTest(ServiceTest):
         tokens.write_text("")
         self.page.wait_text("Log in to Muster")
 
+    def test_a_rollback_shows_values_only_when_asked(self):
+        self.start_as_admin()
+        self.deploy(server("a", envs=["PASSWORD=first"]))
+        self.admin.syncApplication(application(node1=[server("a", envs=["PASSWORD=second"]), server("b")]))
+        self.open("applications", "app")
+        self.page.click("Compare version 1")
+        self.page.wait_text("(hidden)", ".changes")
+        self.assertNotIn("PASSWORD", self.page.page_source)
+        self.page.one("[type=checkbox]").click()
+        self.page.wait_text("PASSWORD=first", ".changes")
+        self.assertIn("deletes the data of server 'b'", self.page.confirm("Roll back"))
+        self.page.wait_text("The application is as in this version.")
+        self.assertEqual(self.admin.getAllServerIds(), ["a"])
+
     def test_a_killed_server_becomes_a_problem_and_recovers(self):
         self.start_as_admin()
         self.deploy(member("a", activation="manual"), groups=[group()])

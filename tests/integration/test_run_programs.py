@@ -212,7 +212,9 @@ class KeptOutputTest(RunTest):
     def test_writing_to_dev_stderr_does_not_erase_the_log(self):
         self.muster("run", "web", "--check", "tcp", "--", "sh", "-c",
                     "echo earlier >&2; echo later > /dev/stderr; echo out > /dev/stdout; exec ./web")
-        self.assertEqual(self.muster("logs", "web"), "out\nearlier\nlater\n")
+        self.assertEqual([self.muster("logs", "web", "--file", file) for file in ("stdout", "stderr")],
+                         ["out\n", "earlier\nlater\n"])
+        self.assertCountEqual(self.muster("logs", "web").split(), ["earlier", "out", "later"])
 
     def test_output_survives_a_crash_of_the_agent_and_its_copier_ends_after_the_program(self):
         self.muster("run", "web", "--check", "tcp", "--", "./web")

@@ -280,6 +280,56 @@ class RevocationTest(AgentsTest):
         self.agent.wait_log("event=own_certificate_revoked")
 
 
+class UpdateTest(AgentsTest):
+    def run_web(self, argument, *options, status=0):
+        return self.command_of(MUSTER, "run", "web", "--delay", "0s", *options, "--", "./web", argument, status=status)
+
+    def versions(self):
+        return len(self.server.api().get("/applications/web/versions"))
+
+    def test_versions_are_kept_once_the_last_replica_is_upgraded(self):
+        self.start_pair(MUSTER, RELEASED)
+        slave = self.add("b", RELEASED, "--server", self.server).start()
+        for colour in ("red", "blue"):
+            self.run_web(colour)
+        self.assertIn("upgrade replica 'b'", self.run_web("green", "--stable", "1s", status=1))
+        self.assertEqual((self.versions(), slave.api().get("/applications/web")["revision"]), (1, 2))
+        self.install(slave, MUSTER)
+        slave.reload()
+        wait_equal(lambda: [(row["version"], row["state"]) for row in self.server.api().get("/replicas")],
+                   [(version_of(MUSTER), "active")] * 2)
+        self.run_web("green", "--stable", "100ms")
+        self.assertEqual(self.versions(), 2)
+        self.command_of(MUSTER, "app", "rollback", "web", "--delay", "0s")
+        self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [["blue"]])
+
+    def test_a_released_node_gets_no_program_with_a_file_of_variables(self):
+        self.start_pair(MUSTER, RELEASED)
+        (self.folder / "env").touch()
+        self.assertIn("too old", self.run_web("red", "--on", "n", "--env-file", "env", status=1))
+        printed = self.run_web("red", "--on", "a", "--env-file", "env", "--print")
+        (self.folder / "web.xml").write_text(printed.replace('node name="a"', 'node name="n"'))
+        self.assertIn("too old", self.command_of(MUSTER, "app", "sync", "web.xml", status=1))
+        plain, self.agent = self.agent, self.server
+        plain.stop()
+        self.assertIn("too old", self.command_of(MUSTER, "app", "sync", "web.xml", status=1))
+        self.server.stop()
+        self.server.start()
+        self.command_of(MUSTER, "app", "sync", "web.xml")
+        plain.start()
+        wait_until(lambda: "too old for the file of variables" in self.server.muster("status"), "it is a problem")
+        self.assertEqual(self.starts(), [])
+
+    def test_the_output_of_an_adopted_program_is_still_shown(self):
+        self.start_pair(RELEASED, RELEASED)
+        self.run_web("say=hello", "--on", "n")
+        self.install(self.agent, MUSTER)
+        self.agent.reload()
+        wait_equal(lambda: self.command_of(MUSTER, "logs", "web"), "hello\n")
+        self.command_of(MUSTER, "servers", "restart", "web-1", "--delay", "0s")
+        self.assertRegex(self.command_of(MUSTER, "logs", "web", "-t"), "Z hello")
+
+
 class GoingBackTest(AgentsTest):
     def test_a_reload_into_the_release_is_refused_but_a_restart_goes_back(self):
         self.start_pair(MUSTER, MUSTER)

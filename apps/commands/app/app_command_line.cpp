@@ -13,7 +13,7 @@ namespace {
 struct app_verb_row {
   app_verb verb;
   std::string_view name;
-  std::string_view operand;  ///< "FILE", "APP" or empty
+  std::string_view operand;  ///< "FILE", "APP" for several, "NAME" for one application, or empty
   std::string_view summary;
   std::string_view example;
   std::string_view description{};
@@ -40,6 +40,9 @@ constexpr auto app_verbs = std::to_array<app_verb_row>({
      "It also shows the revision, and who created and last updated it."},
     {app_verb::resume, "resume", "APP", "Go on with an interrupted rollout.", "Shop"},
     {app_verb::undo, "undo", "APP", "Take an unfinished rollout back.", "Shop"},
+    {app_verb::history, "history", "NAME", "List the last ten versions of an application.", "web"},
+    {app_verb::rollback, "rollback", "NAME", "Deploy an earlier version as a rolling update.", "web 3 --dry-run",
+     "That makes a new version. A program of `muster run` keeps its copies where they are."},
 });
 
 void add_file_options(verb_parser& verb, app_command_line& line) {
@@ -49,6 +52,17 @@ void add_file_options(verb_parser& verb, app_command_line& line) {
                    "Variables and targets apply to all files.");
   verb.add_value("--default-templates", "FILE", line.default_templates,
                  "The templates that import-default-templates=\"true\" imports. Default: the registry's.");
+}
+
+void add_rollback_options(verb_parser& verb, app_command_line& line) {
+  verb.add_operand("VERSION", line.version, "A number that `muster app history` shows. Default: the previous version.")
+      ->required(false);
+  verb.add_flag("--dry-run", line.is_dry_run, "Show what would change, but do not change it.");
+  verb.add_flag("--force", line.is_forced, "Go back even if that removes a server, and so deletes its data.");
+  verb.add_value("--delay", "TIME", line.delay, "How long a withdrawn member still runs, up to 24h. Default: 1s.")
+      ->check(check_delay);
+  add_stable_option(verb, line.stable_time);
+  add_down_option(verb, line.allows_down_nodes);
 }
 
 void add_change_options(verb_parser& verb, app_verb which, app_command_line& line) {
@@ -66,7 +80,9 @@ void add_change_options(verb_parser& verb, app_verb which, app_command_line& lin
   }
   if (is_update || which == app_verb::add) {
     verb.add_flag("--wait", line.waits, "Wait until the affected servers are active and pass their checks.");
+    add_stable_option(verb, line.stable_time);
   }
+  if (is_update || which == app_verb::add || which == app_verb::resume) add_down_option(verb, line.allows_down_nodes);
   if (!is_update) return;
   auto* rolling = verb.add_flag("--rolling", line.rolls,
                                 "Restart one server at a time, and go back at a failure. It excludes --restart, "
@@ -97,15 +113,21 @@ result<void> separate_targets_and_variables(app_command_line& line) {
 void declare_app_verb(verb_parser& verb, const app_verb_row& row, app_command_line& line) {
   verb.manual = {.description = std::string{row.description}, .examples = fmt::format("{{program}} {}", row.example)};
   if (row.operand == "APP") verb.add_operand("APP", line.names, "The names of applications.");
+  if (row.operand == "NAME") verb.add_operand("APP", line.name, "The name of an application.");
+  if (row.verb == app_verb::rollback) add_rollback_options(verb, line);
   if (row.operand == "FILE") add_file_options(verb, line);
   add_change_options(verb, row.verb, line);
   add_json_option(verb, line.writes_json, "Write one JSON object, with the arrays applications, warnings and errors.");
   add_connection_options(verb, line.properties);
   verb.accept_properties(line.properties);
-  verb.on_parsed([&] {
+  verb.on_parsed([&]() -> result<void> {
     line.verb = row.verb;
     line.program = verb.full_name();
     if (row.verb == app_verb::diff) line.is_dry_run = true;
+    const bool needs_wait = row.operand == "FILE" && (line.allows_down_nodes || !line.stable_time.empty());
+    if (needs_wait && !line.waits && !line.rolls) {
+      return fail(errc::invalid_argument, "--stable and --allow-down need --wait or --rolling");
+    }
     return separate_targets_and_variables(line);
   });
 }

@@ -11,7 +11,22 @@ namespace muster::config {
 
 class verb_parser;
 
-enum class app_verb { help, validate, show, diff, add, sync, update, remove, list, describe, resume, undo };
+enum class app_verb {
+  help,
+  validate,
+  show,
+  diff,
+  add,
+  sync,
+  update,
+  remove,
+  list,
+  describe,
+  resume,
+  undo,
+  history,
+  rollback
+};
 
 /// The parsed command line of `muster app`.
 struct app_command_line {
@@ -22,6 +37,7 @@ struct app_command_line {
   /// Names of `<target>` elements to select, and variables as `NAME=VALUE`. They apply to all files.
   std::vector<std::string> targets_and_variables{};
   std::vector<std::string> names{};  ///< names of applications
+  std::string name{};                ///< for a verb that takes only one
   std::string default_templates{};   ///< a file name; if empty, the templates come from the registry
   bool writes_json{};
   bool is_dry_run{};        ///< also set for `diff`
@@ -31,6 +47,9 @@ struct app_command_line {
   bool rolls{};             ///< --rolling
   bool is_forced{};         ///< --force
   std::string delay{};      ///< of a rollout; empty for the default
+  std::string stable_time{};
+  bool allows_down_nodes{};
+  std::string version{};  ///< of a rollback; empty for the previous one
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};
 };

@@ -198,17 +198,8 @@ void report_change(const config::app_command_line& line, const planned_change& c
   json::object summary{{"name", api::to_json_text(change.name)}, {"outcome", outcome}, {"dry_run", line.is_dry_run}};
   if (change.after) summary["file"] = api::to_json_text(change.after->path);
   std::string text = fmt::format("application '{}' {}{}\n", change.name, line.is_dry_run ? "would be " : "", outcome);
-  json::object servers;
-  const auto add_servers = [&](const char* key, const char* label, const std::vector<std::string>& ids) {
-    servers[key] = api::texts_json(ids);
-    if (!ids.empty()) text += fmt::format("  servers {}: {}\n", label, fmt::join(ids, ", "));
-  };
-  add_servers("added", "added", change.servers.added);
-  add_servers("removed", "removed, with their data", change.servers.removed);
-  add_servers("changed", "changed without a restart", change.servers.changed);
-  add_servers("restarted", "restarted", change.servers.restarted);
-  add_servers("untouched", "left alone", change.servers.untouched);
-  summary["servers"] = std::move(servers);
+  summary["servers"] = api::servers_json(change.servers);
+  text += servers_text(summary["servers"].as_object());
   // Print the changed values only in a dry run. They may be secrets, which should stay out of deployment logs.
   if (line.is_dry_run) {
     summary["changes"] = api::changed_values(change.before, after);

@@ -20,6 +20,9 @@ void change_applications(const config::app_command_line& line, report& out);
 /// The unfinished rollouts by the names of their applications. IceGrid and release 0.1.0 have none.
 [[nodiscard]] boost::json::object unfinished_rollouts(const grid_connection& grid);
 
+void show_history(const config::app_command_line& line, report& out);
+void roll_back(const config::app_command_line& line, report& out);
+
 /// Runs `resume` or `undo`.
 void continue_rollouts(const config::app_command_line& line, report& out);
 

@@ -30,10 +30,18 @@ class grid_connection {
   [[nodiscard]] virtual result<api::response> call(const api::request& asked) const = 0;
 
   [[nodiscard]] result<boost::json::value> call_route(const std::string& method,
-                                                      std::initializer_list<std::string_view> path) const {
-    return operate::call_route(std::bind_front(&grid_connection::call, this), method, path);
+                                                      std::initializer_list<std::string_view> path,
+                                                      const operate::pairs& parameters = {}) const {
+    return operate::call_route(std::bind_front(&grid_connection::call, this), method, path, parameters);
   }
+
+ protected:
+  /// Like `send`, through the route `/api/v1/changes`.
+  [[nodiscard]] result<void> send_by_route(const catalog::change& change, const config::app_command_line& line) const;
 };
+
+/// The parameters for the options --delay, --stable, --allow-down and --force.
+[[nodiscard]] operate::pairs rollout_parameters(const config::app_command_line& line);
 
 /// Uses the routes. For writing, it reads from the master what the result of a change depends on. The agent must
 /// outlive the connection.

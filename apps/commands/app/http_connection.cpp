@@ -48,13 +48,7 @@ class http_connection final : public grid_connection {
   }
 
   [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line) const override {
-    operate::pairs parameters;
-    if (line.restarts || line.refuses_restarts) parameters.emplace_back("restart", line.restarts ? "true" : "false");
-    if (line.waits || line.rolls) parameters.emplace_back("wait", "true");
-    if (line.rolls) parameters.emplace_back("rolling", "true");
-    if (!line.delay.empty()) parameters.emplace_back("delay", line.delay);
-    if (line.is_forced) parameters.emplace_back("force", "true");
-    return operate::send_change(agent_, change, parameters).map([](const auto&) {});
+    return send_by_route(change, line);
   }
 
   [[nodiscard]] result<api::response> call(const api::request& asked) const override {

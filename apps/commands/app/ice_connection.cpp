@@ -23,6 +23,8 @@ class ice_connection final : public grid_connection {
     using restarts = ice::admin_client::restarts;
     using running_rollout = ice::admin_client::running_rollout;
     if (const auto* removal = std::get_if<catalog::remove_application>(&change)) return session_.remove(removal->name);
+    // A master that is too old for these would ignore them in an Ice context, but it refuses a parameter.
+    if (line.allows_down_nodes || !line.stable_time.empty()) return send_by_route(change, line);
     ice::admin_client::waiting wait;
     if (line.waits) wait.emplace();
     if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;

@@ -46,6 +46,7 @@ std::string change_line(const json::value& change) {
   for (const auto& name : change.at("path").as_array()) path += (path.empty() ? "" : " / ") + value_text(name);
   const json::value& before = change.at("before");
   const json::value& after = change.at("after");
+  if (before.is_array() && before == after) return fmt::format("  ~ {}: in another order\n", path);
   if (!before.is_null() && !after.is_null()) {
     return fmt::format("  ~ {}: {} -> {}\n", path, value_text(before), value_text(after));
   }
@@ -59,6 +60,20 @@ std::string change_line(const json::value& change) {
 std::string outline(const json::object& tree) {
   std::string out;
   append_outline(out, tree, /*depth=*/1);
+  return out;
+}
+
+std::string servers_text(const json::object& lists) {
+  std::string out;
+  for (const auto& [key, label] : {std::pair{"added", "added"},
+                                   {"removed", "removed, with their data"},
+                                   {"changed", "changed without a restart"},
+                                   {"restarted", "restarted"},
+                                   {"untouched", "left alone"}}) {
+    std::string ids;
+    for (const auto& id : lists.at(key).as_array()) ids += (ids.empty() ? "" : ", ") + value_text(id);
+    if (!ids.empty()) out += fmt::format("  servers {}: {}\n", label, ids);
+  }
   return out;
 }
 

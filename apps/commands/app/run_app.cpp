@@ -18,6 +18,8 @@ int run(const config::run_app& command) {
     case config::app_verb::describe: app::describe_applications(*line, out); break;
     case config::app_verb::resume:
     case config::app_verb::undo: app::continue_rollouts(*line, out); break;
+    case config::app_verb::history: app::show_history(*line, out); break;
+    case config::app_verb::rollback: app::roll_back(*line, out); break;
     case config::app_verb::diff:
     case config::app_verb::add:
     case config::app_verb::sync:

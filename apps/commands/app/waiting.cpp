@@ -70,7 +70,8 @@ void continue_rollouts(const config::app_command_line& line, report& out) {
   const bool undoes = line.verb == config::app_verb::undo;
   for (const auto& name : line.names) {
     const auto done = with_progress(grid, name, [&] {
-      return grid.call_route("POST", {"applications", name, undoes ? "undo" : "resume"}).map([](const auto&) {});
+      return grid.call_route("POST", {"applications", name, undoes ? "undo" : "resume"}, rollout_parameters(line))
+          .map([](const auto&) {});
     });
     if (!done) return out.add_error(done.error());
     const char* outcome = undoes ? "restored" : "updated";

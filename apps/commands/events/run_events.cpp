@@ -52,7 +52,7 @@ void print_stored_event(const std::string& json_line, const config::events_comma
   }
   if (time >= options.since_time) {
     fmt::print("{}\n", options.writes_json ? escape_controls_in_json(json_line) : to_event_line(record));
-}
+  }
 }
 
 int print_remote_events(const config::events_command_line& options) {

@@ -4,22 +4,26 @@
 #include <list>
 
 #include "apps/commands/operate/commands.hpp"
+#include "apps/commands/operate/log_printer.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/base/json_output.hpp"
+#include "muster/grid/node/protocol/inspection.hpp"
 
 namespace muster::apps::operate {
 namespace {
 
-/// Prints one file of a server, line by line.
+/// Reads one file of a server.
 class log_follower {
  public:
-  log_follower(const command_line& line, std::string server, std::string file)
-      : line_{line}, server_{std::move(server)}, file_{std::move(file)} {}
+  log_follower(const command_line& line, log_printer& printer, std::string server, std::string file)
+      : line_{line},
+        server_{std::move(server)},
+        file_{std::move(file)},
+        lines_{file_, std::bind_front(&log_printer::print, &printer, server_)} {}
 
   /// Prints what is new. Fails only if the session is lost; a file that cannot be read is reported once.
-  [[nodiscard]] result<void> catch_up(const api_client& registry, bool names_server) {
-    names_server_ = names_server;
+  [[nodiscard]] result<void> catch_up(const api_client& registry) {
+    bool has_news = false;
     for (bool is_at_end = false; !is_at_end;) {
       pairs parameters = line_.parameters;
       parameters.insert(parameters.end(), {{"file", file_}, {"cursor", cursor_}});
@@ -33,80 +37,84 @@ class log_follower {
       if (!chunk) break;
       cursor_ = field(*chunk, "cursor");
       is_at_end = chunk->at("at_end").as_bool();
-      for (const char c : chunk->at("text").as_string()) c == '\n' ? print_line() : partial_line_.push_back(c);
-      constexpr std::size_t line_bytes_max = std::size_t{1} << 20U;
-      if (partial_line_.size() > line_bytes_max) print_line();
+      const std::string_view text = chunk->at("text").as_string();
+      has_news |= !text.empty();
+      lines_.add(text);
     }
-    if (!line_.follows && !partial_line_.empty()) print_line();
+    has_text_ |= has_news;
+    if (!line_.follows || !has_news) lines_.flush(/*ends_them=*/!line_.follows);
     return {};
   }
   [[nodiscard]] bool has_failed() const noexcept { return failures_ != 0; }
+  /// Whether the server may yet turn out to have a journal, which would then replace this file.
+  [[nodiscard]] bool is_provisional() const { return !has_text_ && file_ != node_protocol::journal_log; }
   [[nodiscard]] const std::string& server() const noexcept { return server_; }
 
  private:
   static constexpr std::uint64_t quiet_failures_max = 8;
 
-  void print_line() {
-    const auto text = std::exchange(partial_line_, {});
-    if (line_.writes_json) {
-      return fmt::print("{}\n", serialize_json(json::object{{"server", server_}, {"file", file_}, {"line", text}}));
-    }
-    fmt::print("{}{}\n", names_server_ ? painted(server_, colour::bold) + " | " : "",
-               is_terminal() ? printable(text) : text);
-  }
-
   const command_line& line_;
   std::string server_;
   std::string file_;
-  bool names_server_{false};
+  log_lines lines_;
   std::string cursor_;
-  std::string partial_line_;
+  bool has_text_{false};
   std::uint64_t failures_{0};  ///< in a row
 };
 
+/// Empty if the file cannot be read.
+std::string identify_log(const api_client& registry, const std::string& server, std::string_view file) {
+  const auto end = registry.call("GET", {"servers", server, "logs"}, {{"file", std::string{file}}, {"lines", "0"}});
+  return end ? field(*end, "file_id") : "";
+}
+
 /// The standard streams that go to a file, and only one if they share it. The files `may_appear` at the first start.
 std::vector<std::string> streams_of(const api_client& registry, const std::string& server, bool may_appear) {
-  const auto identify = [&](const char* file) {
-    const auto end = registry.call("GET", {"servers", server, "logs"}, {{"file", file}, {"lines", "0"}});
-    return end ? field(*end, "file_id") : "";
-  };
-  const auto output = identify("stdout");
-  const auto errors = identify("stderr");
+  const auto output = identify_log(registry, server, "stdout");
+  const auto errors = identify_log(registry, server, "stderr");
   if (output.empty() && errors.empty() && may_appear) return {"stdout", "stderr"};
   if (output.empty() || output == errors) return {"stderr"};
   if (errors.empty()) return {"stdout"};
   return {"stdout", "stderr"};
 }
 
-/// Drops the followers of servers that have gone, and adds those of new ones.
-void follow_servers(const command_line& line, const api_client& registry, const json::array& servers,
-                    std::list<log_follower>& followers) {
-  const auto id_of = [](const json::value& server) { return field(server, "id"); };
-  followers.remove_if([&](const auto& follower) { return std::ranges::count(servers, follower.server(), id_of) == 0; });
+void follow_server(const command_line& line, const api_client& registry, const std::string& id, log_printer& printer,
+                   std::list<log_follower>& followers) {
+  const auto is_its = [&](const log_follower& one) { return one.server() == id; };
+  const bool is_new = std::ranges::none_of(followers, is_its);
   const auto chosen = std::ranges::find(line.parameters, "file", &pairs::value_type::first);
-  for (const auto& server : servers) {
-    const auto id = id_of(server);
-    if (std::ranges::count(followers, id, &log_follower::server) != 0) continue;
-    for (const auto& file :
-         chosen != line.parameters.end() ? std::vector{chosen->second} : streams_of(registry, id, line.follows)) {
-      followers.emplace_back(line, id, file);
+  if (chosen != line.parameters.end()) {
+    if (is_new) followers.emplace_back(line, printer, id, chosen->second);
+    return;
+  }
+  if (std::ranges::any_of(followers, [&](const auto& one) { return is_its(one) && !one.is_provisional(); })) return;
+  if (!identify_log(registry, id, node_protocol::journal_log).empty()) {
+    followers.remove_if(is_its);
+    followers.emplace_back(line, printer, id, std::string{node_protocol::journal_log});
+  } else if (is_new) {
+    if (line.shows_times && !line.follows) {
+      print_warning(line.program,
+                    printable(id + ": only programs without Ice that a node of 0.5 has started have times"));
     }
+    for (const auto& file : streams_of(registry, id, line.follows)) followers.emplace_back(line, printer, id, file);
   }
 }
 
 }  // namespace
 
 result<int> show_logs(const command_line& line, const api_client& registry, const json::array& servers) {
+  const auto id_of = [](const json::value& server) { return field(server, "id"); };
+  log_printer printer{line};
   std::list<log_follower> followers;
-  bool names_servers = false;
-  for (json::value selected = servers;;) {
-    follow_servers(line, registry, selected.as_array(), followers);
-    names_servers |= selected.as_array().size() > 1;
+  for (json::array selected = servers;;) {
+    followers.remove_if([&](const auto& one) { return std::ranges::count(selected, one.server(), id_of) == 0; });
+    for (const auto& server : selected) follow_server(line, registry, id_of(server), printer, followers);
+    if (selected.size() > 1) printer.name_servers();
     for (auto& follower : followers) {
-      if (const auto outcome = follower.catch_up(registry, names_servers); !outcome) return fail(outcome.error());
+      if (const auto outcome = follower.catch_up(registry); !outcome) return fail(outcome.error());
     }
     if (!line.follows || !pause_while_read(std::chrono::milliseconds{250})) break;
-    if (auto current = registry.call("GET", {"servers"}, line.selection)) selected = *std::move(current);
+    if (auto current = registry.call("GET", {"servers"}, line.selection)) selected = std::move(current->as_array());
   }
   return std::ranges::any_of(followers, &log_follower::has_failed) ? 1 : 0;
 }

@@ -114,6 +114,10 @@ void add_log_options(verb_parser& parser, operate_command_line& line) {
                 "Begin with the last N lines, up to 1000000, or with all for -1. Default: 100.");
   add_parameter(parser, line.parameters, "--file", "LOG",
                 "`stdout`, `stderr`, or the path of a <log> of the server. Default: the first two.");
+  parser
+      .add_flag("-t,--timestamps", line.shows_times,
+                "Begin each line of a program without Ice with the time at which its node has read it.")
+      ->excludes("--file");
 }
 
 void add_server_options(verb_parser& parser, const operate_row& row, operate_command_line& line,

@@ -27,6 +27,7 @@ struct operate_command_line {
   bool writes_json{};
   bool writes_names{};  ///< --quiet
   bool follows{};       ///< --follow, --watch
+  bool shows_times{};
 };
 
 [[nodiscard]] bool is_operate_command(std::string_view noun);

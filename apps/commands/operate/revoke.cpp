@@ -39,7 +39,7 @@ std::string secrets_text(const json::value& answer) {
   }
   std::string out = answer.at("was_server").as_bool()
                         ? "It was a server, so it has had the whole database, and the tokens that were sent to it.\n"
- "Empty its data folder before you give it a new certificate.\n"
+                          "Empty its data folder before you give it a new certificate.\n"
                         : "";
   if (servers_by_application.empty()) return out + "It has had the secrets of no program that this replica knows of.\n";
   out += "It has had the secrets of these programs:\n";
@@ -53,12 +53,13 @@ void warn_of_pending(const command_line& line, const json::array& pending) {
   for (const auto& [reason, text] :
        {std::pair{"too_old", "these are too old to obey, and accept the certificates until you upgrade them"},
         std::pair{"unconfirmed", "these have not confirmed the revocation; see `muster status`"},
-        std::pair{"absent", "these are not connected; if they run 0.5 or later, they get the revocation when they return"}}) {
+        std::pair{"absent",
+                  "these are not connected; if they run 0.5 or later, they get the revocation when they return"}}) {
     std::vector<std::string> names;
     for (const auto& one : pending) {
       if (field(one, "reason") == reason) {
         names.push_back(fmt::format("{} '{}'", field(one, "kind"), field(one, "name")));
-}
+      }
     }
     if (!names.empty()) print_warning(line.program, fmt::format("{}: {}", text, fmt::join(names, ", ")));
   }

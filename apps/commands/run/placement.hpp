@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,12 +14,17 @@ struct known_node {
   std::string name{};
   std::string obstacle{};  ///< why it takes no new copy, such as "is down"; empty if it does
   std::uint64_t servers{0};
+  std::string version{};  ///< empty unless it is connected
+  bool is_away{false};    ///< down or drained
 };
 
-/// Returns the node of each copy. `placed` has the nodes of the copies that are deployed already. Such a copy stays,
-/// unless `--on` leaves out its node. Each other copy goes to the node that has the fewest.
-[[nodiscard]] result<std::vector<std::string>> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
-                                                            const std::vector<known_node>& nodes,
-                                                            const std::vector<std::string>& placed);
+/// The node of each copy, by its number. The numbers begin at 1, and may have gaps.
+using placed_copies = std::map<int, std::string>;
+
+/// A copy that is `placed` already stays, unless `--on` leaves out its node or there are too many. Then those go first
+/// whose numbers are not `serving`. Each other copy goes to the node that has the fewest.
+[[nodiscard]] result<placed_copies> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
+                                                 const std::vector<known_node>& nodes, const placed_copies& placed,
+                                                 const std::set<int>& serving);
 
 }  // namespace muster::apps

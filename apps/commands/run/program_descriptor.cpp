@@ -1,5 +1,6 @@
 #include "apps/commands/run/program_descriptor.hpp"
 
+#include <climits>
 #include <map>
 #include <sstream>
 #include <string_view>
@@ -8,12 +9,13 @@
 #include <boost/json/value_to.hpp>
 
 #include "apps/commands/operate/api_client.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/grid/catalog/descriptor/copies.hpp"
 
 namespace muster::apps {
 namespace {
 
-/// `muster run` replaces only applications that have this description.
-constexpr std::string_view run_description = "Made by muster run. Without this description, that leaves it alone.";
+using descriptor::run_description;
 
 std::string as_xml(std::string_view text) {
   std::string out;
@@ -81,15 +83,15 @@ program_template read_program_template(const boost::json::value& server) {
 
 }  // namespace
 
-std::string program_application::label_of(std::size_t copy) const {
-  return fmt::format("{}{}", copy + 1, has_second_ids ? "b" : "");
+std::string program_application::label_of(int number) const {
+  return fmt::format("{}{}", number, has_second_ids ? "b" : "");
 }
 
 std::string descriptor_text(const program_application& application) {
   std::map<std::string, std::string> instances;
-  for (std::size_t copy = 0; copy < application.nodes.size(); ++copy) {
-    instances[application.nodes[copy]] +=
-        fmt::format("      <server-instance template=\"program\" copy=\"{}\"/>\n", application.label_of(copy));
+  for (const auto& [number, node] : application.copies) {
+    instances[node] +=
+        fmt::format("      <server-instance template=\"program\" copy=\"{}\"/>\n", application.label_of(number));
   }
   std::string out = fmt::format(R"(<icegrid>
   <application name="{}">
@@ -115,12 +117,14 @@ std::optional<program_application> read_program_application(const std::string& n
   }
   out.allowed_nodes = read_node_list(descriptor, "on");
   out.former_nodes = read_node_list(descriptor, "former");
-  const auto& servers = descriptor.at("servers").as_object();
-  out.has_second_ids = !servers.empty() && !servers.contains(out.server_of(0));
-  while (const auto* server = servers.if_contains(out.server_of(out.nodes.size()))) {
-    out.nodes.push_back(operate::field(*server, "node"));
+  for (const auto& server : descriptor.at("servers").as_object()) {
+    std::string_view label = server.key();
+    if (!label.starts_with(name + '-')) continue;
+    label.remove_prefix(name.size() + 1);
+    out.has_second_ids |= label.ends_with('b');
+    const auto number = config::parse_integer(label.substr(0, label.find('b')));
+    if (number > 0 && number <= INT_MAX) out.copies[static_cast<int>(*number)] = operate::field(server.value(), "node");
   }
-  if (out.nodes.empty()) out.has_second_ids = false;
   return out;
 }
 

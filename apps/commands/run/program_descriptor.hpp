@@ -6,6 +6,7 @@
 
 #include <boost/json/value.hpp>
 
+#include "apps/commands/run/placement.hpp"
 #include "apps/commands/run/program_template.hpp"
 
 namespace muster::apps {
@@ -14,16 +15,16 @@ namespace muster::apps {
 struct program_application {
   std::string name{};
   program_template program{};
-  std::vector<std::string> nodes{};          ///< of each copy
+  placed_copies copies{};
   std::vector<std::string> allowed_nodes{};  ///< of `--on`; they are stored for a later change of `--copies` alone
   std::vector<std::string> former_nodes{};   ///< after `--copies 0`: where the copies were, and may have their files
   /// With `--start-first` the old and the new copies run side by side, so their ids change between `web-1` and
   /// `web-1b`.
   bool has_second_ids{false};
 
-  /// What follows the name in the id of a copy's server. The first copy has the index 0.
-  [[nodiscard]] std::string label_of(std::size_t copy) const;
-  [[nodiscard]] std::string server_of(std::size_t copy) const { return name + '-' + label_of(copy); }
+  /// What follows the name in the id of a copy's server.
+  [[nodiscard]] std::string label_of(int number) const;
+  [[nodiscard]] std::string server_of(int number) const { return name + '-' + label_of(number); }
 };
 
 [[nodiscard]] std::string descriptor_text(const program_application& application);

@@ -83,13 +83,15 @@ result<void> resolve_program(config::deploy_program& wanted) {
   // Each node looks for a bare name in its PATH.
   const auto path = program.find('/') != std::string::npos ? absolute_path(program) : program;
   const auto directory = absolute_path(wanted.directory.empty() ? "." : wanted.directory);
+  const auto file = wanted.environment_file.empty() ? "" : absolute_path(wanted.environment_file);
   const auto check = check_of(wanted);
   const auto signal = stop_signal_of(wanted);
-  for (const auto* part : {&path, &directory, &check, &signal}) {
+  for (const auto* part : {&path, &directory, &file, &check, &signal}) {
     if (!*part) return fail(part->error());
   }
   program = *path;
   wanted.directory = *directory;
+  wanted.environment_file = *file;
   wanted.check = *check;
   wanted.stop_signal = *signal;
   if (const auto port = static_cast<std::uint16_t>(wanted.port); port != 0) {
@@ -99,7 +101,8 @@ result<void> resolve_program(config::deploy_program& wanted) {
       for (auto& text : *texts) text = descriptor::with_port(text, port);
     }
   }
-  for (const auto& texts : {wanted.command, wanted.environment, wanted.tags, {wanted.directory, wanted.user}}) {
+  for (const auto& texts :
+       {wanted.command, wanted.environment, wanted.tags, {wanted.directory, wanted.user, wanted.environment_file}}) {
     const auto found = std::ranges::find_if_not(texts, fits_into_xml);
     if (found == texts.end()) continue;
     return fail(errc::invalid_argument, "a descriptor cannot hold '{}', which has a control character or is not UTF-8",
@@ -113,6 +116,11 @@ result<void> resolve_program(config::deploy_program& wanted) {
 bool program_template::has_fixed_port() const {
   return std::ranges::any_of(
       properties, [](const auto& entry) { return entry.first == "Muster.Service.Port" && entry.second != "auto"; });
+}
+
+bool program_template::has_environment_file() const {
+  return std::ranges::any_of(properties,
+                             [](const auto& entry) { return entry.first == descriptor::environment_file_property; });
 }
 
 result<program_template> template_of(config::deploy_program wanted) {
@@ -142,16 +150,17 @@ result<program_template> template_of(config::deploy_program wanted) {
   add_property("Muster.Check.Grace", wanted.grace);
   add_property("Muster.NeedsFreePort", wanted.port != 0 ? "1" : "");
   add_property("Muster.StopSignal", wanted.stop_signal);
+  add_property(descriptor::environment_file_property, wanted.environment_file);
   return out;
 }
 
 result<void> check_only_scales(const config::deploy_program& wanted) {
-  const auto texts =
-      wanted.check + wanted.grace + wanted.directory + wanted.user + wanted.stop_signal + wanted.stop_timeout;
+  const auto texts = wanted.check + wanted.grace + wanted.directory + wanted.user + wanted.stop_signal +
+                     wanted.stop_timeout + wanted.environment_file;
   const bool has_flag = wanted.restarts_failing || wanted.starts_first || wanted.is_on_demand;
   if (texts.empty() && !has_flag && wanted.port == 0 && wanted.environment.empty() && wanted.tags.empty()) return {};
   return fail(errc::invalid_argument,
-              "only --copies, --on and --delay work without the program, which must follow `--`");
+              "only --copies, --on and the options of the update work without the program, which must follow `--`");
 }
 
 }  // namespace muster::apps

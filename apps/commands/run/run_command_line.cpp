@@ -15,7 +15,7 @@ constexpr const char* run_help =
     "The program and its arguments follow `--`. Each copy gets a free port, as {port} in its arguments and as $PORT. "
     "No file is copied: the program and the folder must have the same paths on each node.\n"
     "The command waits until all copies pass their check. With other arguments, it replaces one copy after the other, "
-    "and goes back at the first failure. Give all options again.";
+    "and goes back at the first failure. Give all options again. `muster app rollback` brings an earlier version back.";
 
 constexpr const char* run_examples = R"({program} web --copies 3 --check /health -- ./web --port '{port}'
 
@@ -56,7 +56,7 @@ std::string check_stop_timeout(const std::string& text) {
 void add_placement_options(verb_parser& verb, deploy_program& out) {
   verb.add_value("--copies", "N", out.copies,
                  "How many copies to run, from 0 to 1000. 0 stops the service and keeps it. Without a program, only "
-                 "this number changes. Default: 1.")
+                 "this number changes. Copies that do not serve go first. Default: 1.")
       ->check(CLI::Range(0, 1000).description(""));
   verb.add_value("--on", "NODE,...", out.nodes, "Use only these nodes. Default: all that run programs.")
       ->delimiter(',');
@@ -72,6 +72,9 @@ void add_program_options(verb_parser& verb, deploy_program& out) {
                  "Set an environment variable. May be repeated. The other variables are the agent's, not those of "
                  "your shell.")
       ->check(check_variable);
+  verb.add_value("--env-file", "PATH", out.environment_file,
+                 "Give it the variables in this file of each node's machine, which is read at each start. --env takes "
+                 "precedence.");
   verb.add_value("--dir", "DIR", out.directory, "The program's working folder. Default: the current one.");
   verb.add_value("--as", "USER", out.user,
                  "Run it as this user of the node's machine. `root` needs IceGrid.Node.AllowRunningServersAsRoot=1 at "
@@ -95,6 +98,8 @@ void add_update_options(verb_parser& verb, deploy_program& out) {
   verb.add_value("--delay", "TIME", out.delay,
                  "How long a copy is out of DNS before an update stops it, up to 24h. Default: 1s.")
       ->check(check_delay);
+  add_stable_option(verb, out.stable_time);
+  add_down_option(verb, out.allows_down_nodes);
   verb.add_value("--stop-signal", "SIGNAL", out.stop_signal,
                  "The signal that asks a copy to end: TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL. Default: TERM.");
   verb.add_value("--stop-timeout", "TIME", out.stop_timeout,
@@ -118,7 +123,10 @@ void declare_run(verb_parser& verb, run_command& parsed) {
   add_program_options(verb, out);
   add_health_options(verb, out);
   add_update_options(verb, out);
-  verb.add_flag("--print", out.prints, "Print the application's descriptor, and change nothing.");
+  verb.add_flag("--dry-run", out.is_dry_run,
+                "Show what would change, with the values of variables, and change nothing.");
+  verb.add_flag("--print", out.prints, "Print the application's descriptor, and change nothing.")
+      ->excludes("--dry-run");
   add_json_option(verb, out.writes_json);
   add_connection_options(verb, out.properties);
   verb.accept_properties(out.properties);

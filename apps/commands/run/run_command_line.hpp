@@ -22,7 +22,9 @@ struct deploy_program {
   std::string check{};  ///< a path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
   std::string delay{};
+  std::string stable_time{};
   std::vector<std::string> environment{};  ///< `NAME=VALUE`
+  std::string environment_file{};
   std::string directory{};
   std::string user{};
   std::vector<std::string> tags{};
@@ -32,6 +34,8 @@ struct deploy_program {
   bool restarts_failing{false};
   bool starts_first{false};
   bool is_on_demand{false};
+  bool allows_down_nodes{false};
+  bool is_dry_run{false};
   bool prints{false};
   bool writes_json{false};
   std::vector<std::pair<std::string, std::string>> properties{};  ///< they lead to the grid

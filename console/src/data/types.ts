@@ -111,6 +111,17 @@ export interface Change {
   changes: { path: string[]; before: unknown; after: unknown }[];
 }
 
+export interface Version {
+  version: number;
+  deployed: string;
+  deployed_by: string;
+  current: boolean;
+}
+export interface Rollback extends Omit<Change, "warnings"> {
+  tag: string;
+  deletes_data_of: string[];
+}
+
 export interface Service {
   name: string;
   state: string;

@@ -11,6 +11,7 @@ import { type Column, Table } from "../parts/table";
 import { Ago, count } from "../parts/text";
 import { Tiles } from "../parts/tiles";
 import { ServerTable } from "./servers";
+import { Versions } from "./versions";
 
 const columns: Column<Application & { states: string[] }>[] = [
   { title: "Application", value: ({ name }) => name, cell: ({ name }) => <Link page="applications" name={name} /> },
@@ -127,6 +128,7 @@ export function ApplicationPage({ name }: { name: string }): ReactElement {
       <Problems types={["application"]} subject={name} />
       <RolloutCard name={name} />
       <ServerTable application={name} />
+      <Versions key={name} application={application} />
     </Page>
   );
 }

@@ -29,9 +29,17 @@ export function Excerpt({ files, sentence }: { files: XmlFiles; sentence: string
   );
 }
 
-const textOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value, null, 2));
+interface DifferenceProps {
+  change: Pick<Change, "servers" | "changes">;
+  /** Any value may be a secret, because a descriptor's variables can stand anywhere. */
+  hidesValues?: boolean;
+}
 
-export function Difference({ change: { servers, changes } }: { change: Change }): ReactElement {
+export function Difference({ change: { servers, changes }, hidesValues }: DifferenceProps): ReactElement {
+  const textOf = (value: unknown): string => {
+    if (hidesValues) return "(hidden)";
+    return typeof value === "string" ? value : JSON.stringify(value, null, 2);
+  };
   const list = (ids: string[]): ReactNode =>
     ids.length > 0 && (
       <>

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include "muster/grid/catalog/counted.hpp"
 #include "muster/grid/catalog/descriptor/contents.hpp"
@@ -12,24 +13,30 @@
 
 namespace muster::catalog {
 
+struct former_version;
+/// The oldest first; see versions.hpp.
+using version_history = std::vector<std::shared_ptr<const former_version>>;
+
 /// A stored application. Its *entries* are the servers, adapters, replica groups and objects that it defines.
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
               std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key,
-              std::shared_ptr<const catalog::rollout> in_rollout = nullptr)
+              std::shared_ptr<const catalog::rollout> in_rollout = nullptr, version_history in_history = {})
       : name{std::move(in_name)},
         info{std::move(in_info)},
         expanded{std::move(in_expanded)},
         owned{expanded},
         row_key{in_row_key},
-        rollout{std::move(in_rollout)} {}
+        rollout{std::move(in_rollout)},
+        history{std::move(in_history)} {}
   application(const application& other, std::shared_ptr<const descriptor::contents> owned_contents)
       : name{other.name},
         info{other.info},
         expanded{other.expanded},
         owned{std::move(owned_contents)},
         row_key{other.row_key},
-        rollout{other.rollout} {}
+        rollout{other.rollout},
+        history{other.history} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
 
@@ -41,6 +48,7 @@ struct application final : counted<application> {
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
   std::shared_ptr<const catalog::rollout> rollout;  ///< usually null; `expanded` includes what it has switched
+  version_history history;
 };
 
 }  // namespace muster::catalog

@@ -9,6 +9,7 @@
 #include "muster/grid/catalog/apply_services.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
+#include "muster/grid/catalog/versions.hpp"
 
 namespace muster::catalog {
 
@@ -104,7 +105,7 @@ class applier {
     return store(build_added_application(current_, proposed, serial_));
   }
   [[nodiscard]] result<void> operator()(const sync_application& proposed) {
-    return store(build_synced_application(current_, proposed));
+    return store(build_synced_application(current_, proposed, serial_));
   }
   [[nodiscard]] result<void> operator()(const update_application& proposed) {
     const auto sync_change = as_sync_application(current_, proposed, origin_);
@@ -114,10 +115,12 @@ class applier {
 
   [[nodiscard]] result<void> operator()(const remove_application& proposed) {
     const bool had_rollout = has_rollout(proposed.name);
+    const auto history = history_of(proposed.name);
     const auto row_key = drop_application(current_, proposed.name, origin_);
     if (!row_key) return fail(row_key.error());
     rows_.push_back(erasure_row(table::applications, *row_key));
     if (had_rollout) rows_.push_back(erasure_row(table::rollouts, *row_key));
+    append_history_rows(history, /*after=*/{}, rows_);
     return {};
   }
 
@@ -139,6 +142,11 @@ class applier {
   [[nodiscard]] bool has_rollout(std::string_view name) const noexcept {
     const auto* found = current_.find_application(name);
     return found != nullptr && found->rollout;
+  }
+
+  [[nodiscard]] version_history history_of(std::string_view name) const {
+    const auto* found = current_.find_application(name);
+    return found != nullptr ? found->history : version_history{};
   }
 
   /// The application that deploys an adapter or a group with this id; empty if none does.
@@ -175,9 +183,11 @@ class applier {
     if (!application) return fail(application.error());
     const auto& record = **application;
     const bool ends_rollout = !record.rollout && has_rollout(record.id());
+    const auto history = history_of(record.id());
     if (auto stored = store_application(current_, *application, origin_); !stored) return stored;
     rows_.push_back(record.rollout ? rollout_row_of(record) : row_of(record));
     if (ends_rollout) rows_.push_back(erasure_row(table::rollouts, record.row_key));
+    append_history_rows(history, record.history, rows_);
     return {};
   }
 

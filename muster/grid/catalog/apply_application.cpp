@@ -10,6 +10,7 @@
 #include "muster/grid/catalog/descriptor/update.hpp"
 #include "muster/grid/catalog/descriptor/validate.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
+#include "muster/grid/catalog/versions.hpp"
 
 namespace muster::catalog {
 
@@ -21,11 +22,11 @@ namespace {
 
 [[nodiscard]] ref<application> make_application(ref<interned> name,
                                                 std::shared_ptr<const IceGrid::ApplicationInfo> info,
-                                                std::uint64_t row_key,
+                                                std::uint64_t row_key, version_history history = {},
                                                 std::shared_ptr<const rollout> rolling = nullptr) {
   auto contents = std::make_shared<const descriptor::contents>(expand_during(info->descriptor, rolling.get()));
-  return ref<application>{
-      new application{std::move(name), std::move(info), std::move(contents), row_key, std::move(rolling)}};
+  return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key,
+                                          std::move(rolling), std::move(history)}};
 }
 
 /// Validates an application, and checks that it does not conflict with the state. If the state has an earlier version
@@ -60,7 +61,8 @@ result<ref<application>> build_added_application(const state& current, const add
   return make_application(interned::make(name), std::move(info), serial);
 }
 
-result<ref<application>> build_synced_application(const state& current, const sync_application& proposed) {
+result<ref<application>> build_synced_application(const state& current, const sync_application& proposed,
+                                                  std::uint64_t serial) {
   const auto* before = current.find_application(proposed.descriptor->name);
   if (before == nullptr) return unknown_application(proposed.descriptor->name);
   const auto& old_info = *before->info;
@@ -73,14 +75,14 @@ result<ref<application>> build_synced_application(const state& current, const sy
       // Unsigned arithmetic avoids undefined behaviour if the revision ever overflows.
       .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old_info.revision) + 1U),
       .descriptor = *proposed.descriptor});
-  return make_application(before->name, std::move(info), before->row_key);
+  return make_application(before->name, std::move(info), before->row_key, history_after(*before, proposed, serial));
 }
 
 result<ref<application>> build_rolled_application(const state& current, std::string_view name,
                                                   std::shared_ptr<const rollout> rolling) {
   const auto* before = current.find_application(name);
   if (before == nullptr) return unknown_application(name);
-  return make_application(before->name, before->info, before->row_key, std::move(rolling));
+  return make_application(before->name, before->info, before->row_key, before->history, std::move(rolling));
 }
 
 result<sync_application> as_sync_application(const state& current, const update_application& proposed,
@@ -94,7 +96,8 @@ result<sync_application> as_sync_application(const state& current, const update_
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;
   auto after = merge(before->info->descriptor, *proposed.update);
   if (!after) return fail(after.error());
-  return sync_application{proposed.edit, std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(*after))};
+  return sync_application{proposed.edit, std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(*after)),
+                          proposed.begins_history};
 }
 
 result<void> store_application(state& current, const ref<application>& record, change_origin origin) {

@@ -19,7 +19,8 @@ enum class change_origin {
 /// An invalid descriptor does not make them fail; its errors are listed in the result's `expanded->problems`.
 [[nodiscard]] result<ref<application>> build_added_application(const state& current, const add_application& proposed,
                                                                std::uint64_t serial);
-[[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed);
+[[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed,
+                                                                std::uint64_t serial);
 [[nodiscard]] result<ref<application>> build_rolled_application(const state& current, std::string_view name,
                                                                 std::shared_ptr<const rollout> rolling);
 

@@ -70,6 +70,8 @@ struct add_application {
 struct sync_application {
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
+  /// The application keeps its versions from now on. The master sets this when all replicas can store them.
+  bool begins_history{false};
 };
 
 /// Applies differences to the application's current descriptor (`Admin::updateApplication`). The master writes the
@@ -78,6 +80,7 @@ struct sync_application {
 struct update_application {
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;
+  bool begins_history{false};  ///< as in `sync_application`
 };
 
 struct remove_application {

@@ -31,6 +31,8 @@ enum class kind : std::uint8_t {
   change_services = 13,
   put_token = 14,
   remove_token = 15,
+  sync_with_history = 16,
+  update_with_history = 17,
 };
 
 class change_writer {
@@ -72,12 +74,12 @@ class change_writer {
     out_.blob(descriptor::encode(*proposed.descriptor));
   }
   void operator()(const sync_application& proposed) {
-    begin(kind::sync_application);
+    begin(proposed.begins_history ? kind::sync_with_history : kind::sync_application);
     write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.descriptor));
   }
   void operator()(const update_application& proposed) {
-    begin(kind::update_application);
+    begin(proposed.begins_history ? kind::update_with_history : kind::update_application);
     write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.update));
   }
@@ -178,6 +180,8 @@ class change_reader {
     case kind::change_services: return in.services();
     case kind::put_token: return put_token{{in.string(), in.string(), in.string()}};
     case kind::remove_token: return remove_token{in.string()};
+    case kind::sync_with_history: return sync_application{in.edit(), in.application(), /*begins_history=*/true};
+    case kind::update_with_history: return update_application{in.edit(), in.update(), /*begins_history=*/true};
   }
   return std::nullopt;
 }
@@ -216,7 +220,10 @@ std::string_view version_needed_for(const change& proposed) {
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
     return withdraws || std::holds_alternative<register_instance>(services->edit) ? "0.2" : "";
   }
-  return std::holds_alternative<set_rollout>(proposed) || std::holds_alternative<remove_rollout>(proposed) ? "0.2" : "";
+  if (const auto* rolled = std::get_if<set_rollout>(&proposed)) {
+    return rolled->rollout->stable_time != duration{} ? "0.5" : "0.2";
+  }
+  return std::holds_alternative<remove_rollout>(proposed) ? "0.2" : "";
 }
 
 }  // namespace muster::catalog

@@ -1,5 +1,6 @@
 #include "muster/grid/catalog/loader.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
+#include "muster/grid/catalog/versions.hpp"
 
 namespace muster::catalog {
 
@@ -64,6 +66,11 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
       return decode_token(value).map([&](const auto& found) {
         state_editor{state_}.tokens().put(found.hash, {found, key});
       });
+    case table::versions:
+      return read_version_row(key, value).map([&](former_version found) {
+        auto& history = histories_[found.application_key];
+        history.push_back(std::make_shared<const former_version>(std::move(found)));
+      });
   }
   return fail(errc::incompatible, "this program does not know the table");
 }
@@ -87,11 +94,14 @@ result<state> loader::finish() {
     }
     const auto& rolling = rollouts_[key];
     auto contents = std::make_shared<const descriptor::contents>(expand_during(info->descriptor, rolling.get()));
-    expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key, rolling});
+    auto& history = histories_[key];
+    std::ranges::sort(history, {}, &former_version::number);
+    expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key, rolling, history});
   }
   state_editor{state_}.put_applications(std::move(expanded));
   applications_.clear();
   rollouts_.clear();
+  histories_.clear();
   return std::exchange(state_, state{});
 }
 

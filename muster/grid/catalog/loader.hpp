@@ -31,6 +31,7 @@ class loader {
   state state_;
   std::vector<std::pair<std::uint64_t, std::shared_ptr<const IceGrid::ApplicationInfo>>> applications_;
   std::map<std::uint64_t, std::shared_ptr<const rollout>> rollouts_;
+  std::map<std::uint64_t, version_history> histories_;  ///< like `rollouts_`, by the key of the application
 };
 
 }  // namespace muster::catalog

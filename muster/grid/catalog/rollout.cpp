@@ -13,7 +13,9 @@
 namespace muster::catalog {
 namespace {
 
-constexpr std::uint8_t rollout_version = 1;
+constexpr std::uint8_t first_rollout_format = 1;
+/// It is written only for a rollout that has a stable time.
+constexpr std::uint8_t rollout_format_with_stable_time = 2;
 
 /// Maps each id and object to the server or group that has it, both as a message names them.
 std::map<std::string, std::string> holders_in(const descriptor::contents& contents) {
@@ -35,11 +37,13 @@ std::map<std::string, std::string> holders_in(const descriptor::contents& conten
 
 bytes encode(const rollout& value) {
   byte_writer out;
-  out.u8(rollout_version);
+  const bool has_stable_time = value.stable_time != duration{};
+  out.u8(has_stable_time ? rollout_format_with_stable_time : first_rollout_format);
   out.blob(descriptor::encode(*value.target));
   out.u64(static_cast<std::uint64_t>(value.delay.count()));
   out.u64(value.switched);
   out.string(value.failure);
+  if (has_stable_time) out.u64(static_cast<std::uint64_t>(value.stable_time.count()));
   for (const auto& step : value.steps) {
     out.string(step.server);
     out.u8(step.was_running ? 1 : 0);
@@ -49,9 +53,10 @@ bytes encode(const rollout& value) {
 
 result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
   byte_reader in{input};
-  if (const auto version = in.u8(); !in.failed() && version != rollout_version) {
-    return fail(errc::incompatible, "a rollout has format {}, but this program knows only {}", version,
-                rollout_version);
+  const auto format = in.u8();
+  if (!in.failed() && format != first_rollout_format && format != rollout_format_with_stable_time) {
+    return fail(errc::incompatible, "a rollout has format {}, but this program knows only those up to {}", format,
+                rollout_format_with_stable_time);
   }
   auto target = descriptor::decode_application(in.blob());
   if (!target) return fail(target.error());
@@ -59,6 +64,7 @@ result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
               .delay = duration{static_cast<duration::rep>(in.u64())},
               .switched = in.u64(),
               .failure = std::string{in.string()}};
+  if (format == rollout_format_with_stable_time) out.stable_time = duration{static_cast<duration::rep>(in.u64())};
   while (!in.failed() && !in.at_end()) out.steps.push_back({std::string{in.string()}, in.u8() != 0});
   if (auto finished = in.finish("a rollout"); !finished) return fail(finished.error());
   if (out.switched > out.steps.size()) return fail(errc::corrupt, "a rollout is past its last server");

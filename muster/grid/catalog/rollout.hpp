@@ -23,7 +23,8 @@ struct rollout {
   duration delay{};                                                ///< from a member's withdrawal to its stop
   std::vector<step> steps{};                                       ///< the added and changed servers
   std::size_t switched{0};                                         ///< the first so many of `steps`
-  std::string failure{};  ///< why the rollout is being undone; empty while it goes forward
+  std::string failure{};   ///< why the rollout is being undone; empty while it goes forward
+  duration stable_time{};  ///< how long each switched server must keep passing
 };
 
 /// The first byte is the version of the format.

@@ -7,6 +7,7 @@
 
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
+#include "muster/grid/catalog/versions.hpp"
 
 namespace muster::catalog {
 namespace {
@@ -28,6 +29,10 @@ row_cursor::row_cursor(state snapshot)
     if (!one.is_deployed()) objects_.emplace_back(one.row_key(), &one);  // otherwise it is in its application's row
   }
   for (const auto& one : state_.adapters()) adapters_.emplace_back(one.row_key(), &one);
+  for (const auto& application : state_.applications()) {
+    for (const auto& one : application.history) versions_.emplace_back(one->row_key, one.get());
+  }
+  std::ranges::sort(versions_, std::greater{});
   std::ranges::sort(objects_, std::greater{});
   std::ranges::sort(adapters_, std::greater{});
 }
@@ -45,6 +50,7 @@ std::optional<row> row_cursor::next_in(table source) {
   switch (source) {
     case table::objects: return take_last(objects_);
     case table::adapters: return take_last(adapters_);
+    case table::versions: return take_last(versions_);
     case table::applications:
       for (; searches(application_); ++application_) found = row_of(*application_);
       break;

@@ -11,8 +11,8 @@
 namespace muster::catalog {
 
 /// Returns the rows of a state one by one, for a snapshot or a backup. It holds its own copy of the state, so the
-/// catalog may change meanwhile. The rows come in the order of `tables`. Objects and adapters come in the order of
-/// their keys, so that a database can append them, and the others in hash order.
+/// catalog may change meanwhile. The rows come in the order of `tables`. Objects, adapters and versions come in the
+/// order of their keys, so that a database can append them, and the others in hash order.
 class row_cursor {
  public:
   explicit row_cursor(state snapshot);
@@ -33,6 +33,7 @@ class row_cursor {
   /// Those that are still to come, with their keys; the next one is the last.
   std::vector<std::pair<std::uint64_t, const object*>> objects_;
   std::vector<std::pair<std::uint64_t, const adapter*>> adapters_;
+  std::vector<std::pair<std::uint64_t, const former_version*>> versions_;
   application_map::iterator application_;
   application_map::iterator rollout_;
   named_map<stored_registration>::iterator instance_{state_.services().instances.begin()};

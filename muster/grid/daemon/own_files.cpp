@@ -35,7 +35,7 @@ std::set<std::uint16_t> own_listening_ports() {
     socklen_t size = sizeof listens;
     if (::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) == 0 && listens != 0) {
       out.insert(local_port_of(fd));
-}
+    }
   }
   return out;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 
 namespace muster::deployment {
 namespace {
@@ -34,6 +35,17 @@ node_protocol::server_notice notice_about(const std::vector<descriptor::server_p
     }
   }
   return out;
+}
+
+result<void> check_may_run(const descriptor::server_entry& server, const node_sessions& sessions) {
+  if (!sessions.origin_of(server.node).certificate.may_run_programs) {
+    return fail(errc::permission_denied, "server '{}': the certificate of node '{}' lets it run no programs", server.id,
+                server.node);
+  }
+  const bool is_new = sessions.version_of(server.node) >= node_protocol::version_with_environment_files;
+  if (is_new || !descriptor::has_environment_file(server)) return {};
+  return fail(errc::incompatible, "server '{}': node '{}' is too old for a file of variables; upgrade it", server.id,
+              server.node);
 }
 
 }  // namespace
@@ -240,10 +252,7 @@ void assignments::add_server(draft& update, const descriptor::server_entry& serv
   }
   const auto& facts = sessions_.facts_of(server.node);
   const auto owner = grid_.current().owner_of(server.id);
-  auto plan = sessions_.origin_of(server.node).certificate.may_run_programs
-                  ? descriptor::make_plan(server, facts, owner)
-                  : fail(errc::permission_denied, "server '{}': the certificate of node '{}' lets it run no programs",
-                         server.id, server.node);
+  auto plan = check_may_run(server, sessions_).and_then([&] { return descriptor::make_plan(server, facts, owner); });
   if (!plan) {
     update.message.dropped.push_back(server.id);
     update.expected.failures.push_back(std::move(plan).error().message);

@@ -14,13 +14,14 @@ namespace muster::deployment {
 struct active_node final : catalog::counted<active_node> {
   active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load,
               std::optional<node_protocol::node_condition> in_condition = {}, std::optional<bool> in_runs_programs = {},
-              bool in_may_run_programs = true)
+              bool in_may_run_programs = true, std::uint32_t in_protocol_version = node_protocol::version_newest)
       : facts{std::move(in_facts)},
         address{std::move(in_address)},
         load{in_load},
         condition{std::move(in_condition)},
         runs_programs{in_runs_programs},
-        may_run_programs{in_may_run_programs} {}
+        may_run_programs{in_may_run_programs},
+        protocol_version{in_protocol_version} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
@@ -30,6 +31,7 @@ struct active_node final : catalog::counted<active_node> {
   std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
   std::optional<bool> runs_programs;                       ///< a node of release 0.2.0 does not say
   bool may_run_programs{true};                             ///< by its certificate
+  std::uint32_t protocol_version;
 };
 
 struct reported_server final : catalog::counted<reported_server> {
@@ -58,7 +60,7 @@ using reported_server_map = catalog::persistent_map<catalog::by_id<reported_serv
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
 struct grid_state {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
-  /// The nodes that have been active since this replica started, as they were at first.
+  /// The nodes that have been active since this replica started, as they were at first or after an upgrade.
   catalog::persistent_map<catalog::by_id<active_node>> seen_nodes;
   /// The servers that active nodes have reported. A server is listed only if its application deploys it on the node
   /// that has reported it.

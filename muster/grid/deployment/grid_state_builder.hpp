@@ -63,7 +63,7 @@ class grid_state_builder {
     descriptor::node_facts facts;
     trust::peer origin;
     node_protocol::load_averages load;
-    bool obeys_revocations{false};
+    std::uint32_t protocol_version{0};
     reported_server_map servers{};
     std::optional<node_protocol::node_condition> condition{};
     std::optional<bool> runs_programs{};

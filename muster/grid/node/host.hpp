@@ -95,7 +95,7 @@ struct host_action {
 /// What the host knows about the start of a server's process.
 struct start_facts {
   std::uint16_t port{0};          ///< 0 unless the host has chosen one
-  std::uint64_t error_offset{0};  ///< where the output of this process begins in its file for standard error
+  std::uint64_t error_offset{0};  ///< where the output of this process begins in its journal or standard error
 
   friend bool operator==(const start_facts&, const start_facts&) = default;
 };

@@ -76,7 +76,9 @@ void administration::promote_replica(const requester& caller, const std::string&
   }
   // It would begin a later term, and so replace the grid's data with its own once it has a new certificate.
   if (!force && ports_.service.trust().is_refused()) {
-    return answer(refuse({errc::conflict, "the other servers refuse this one's certificate as revoked, so the grid goes on without it"}));
+    return answer(
+        refuse({errc::conflict,
+                "the other servers refuse this one's certificate as revoked, so the grid goes on without it"}));
   }
   ports_.service.roles().promote(
       name, force,

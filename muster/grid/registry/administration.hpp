@@ -16,28 +16,9 @@
 #include "muster/grid/registry/change_queue.hpp"
 #include "muster/grid/registry/requester.hpp"
 #include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/update_policy.hpp"
 
 namespace muster::registry {
-
-/// Whether a change of an application stops servers.
-enum class restarts : std::uint8_t {
-  allowed,  ///< also a server whose properties alone change
-  avoided,  ///< such a server keeps running, and gets the new values
-  refused,  ///< likewise, and a change that would stop a server is refused (restart_check.hpp)
-};
-
-struct update_policy {
-  registry::restarts restarts{restarts::allowed};
-  /// The change fails unless each connected node confirms that all of the application's servers match the descriptor.
-  /// With `restarts::allowed`, that includes the properties with which their processes were started.
-  bool is_reviewed{false};
-  /// An addition or a sync fails unless the affected servers that should run become active and pass their checks.
-  bool waits{false};
-  /// If set, a sync is a `rolling_update` with this delay.
-  std::optional<duration> rolling_delay{};
-  /// A sync fails while this master drives a rollout of the application. Otherwise it ends that rollout.
-  bool spares_rollout{false};
-};
 
 struct node_description {
   descriptor::node_facts facts;
@@ -55,7 +36,7 @@ struct process_name {
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
 
 class rolling_update;
-enum class rollout_goal : std::uint8_t { complete, undo };
+enum class rollout_goal : std::uint8_t { complete, complete_without_down_nodes, undo };
 
 /// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
 /// through. Create one instance for each `registry::service`, in a `shared_ptr`.
@@ -108,12 +89,12 @@ class administration : public std::enable_shared_from_this<administration> {
   /// These five answer once the connected nodes have applied the change. The change succeeds even if a node is
   /// disconnected or does not answer. If a node cannot install or update a server, the change stays stored, and the
   /// answer is an error that says so.
-  void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, update_policy policy,
+  void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, const update_policy& policy,
                        done answer);
-  void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application, update_policy policy,
-                        done answer);
-  void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update, update_policy policy,
-                          done answer);
+  void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
+                        const update_policy& policy, done answer);
+  void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
+                          const update_policy& policy, done answer);
   void remove_application(const requester& caller, const std::string& name, done answer);
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
@@ -203,13 +184,14 @@ class administration : public std::enable_shared_from_this<administration> {
 
   [[nodiscard]] catalog::edit_stamp make_edit_stamp(const requester& caller) const;
   void change_application(const requester& caller, const std::string& name, catalog::change change,
-                          update_policy policy, done answer);
+                          const update_policy& policy, done answer);
   void enqueue(application_request request);
   /// Wraps `answer` as `update_policy::waits` says. Call it before the change.
-  [[nodiscard]] done with_wait(const std::string& name, update_policy policy, done answer) const;
+  [[nodiscard]] done with_wait(const std::string& name, const update_policy& policy, done answer) const;
   // These two run on the strand.
   void begin_change(const application_request& request);
-  void await_rollout(const std::string& application, update_policy policy, replication::serial serial, done answer);
+  void await_rollout(const std::string& application, const update_policy& policy, replication::serial serial,
+                     done answer);
 
   /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
   [[nodiscard]] done with_audit(audit_record record, done answer) const;

@@ -72,7 +72,7 @@ admin_result<void> verdict_of(const std::string& application, const deployment::
 
 /// The changed servers that should run. If none has changed, or any may have restarted, it takes all that should.
 std::vector<std::string> servers_to_await(const published_state& before, const published_state& after,
-                                          const std::string& name, update_policy policy) {
+                                          const std::string& name, const update_policy& policy) {
   const auto* application = after.view.state.find_application(name);
   if (application == nullptr) return {};
   const auto has_changed = [&](const descriptor::server_entry& server) {
@@ -84,6 +84,7 @@ std::vector<std::string> servers_to_await(const published_state& before, const p
   std::vector<std::string> ids;
   for (const auto& server : servers) {
     if (!takes_all && !has_changed(server)) continue;
+    if (policy.allows_down_nodes && is_down(after, server.node)) continue;
     if (should_run(after, server.id, runs_or_fails(before, server.id), /*is_wanted=*/false)) ids.push_back(server.id);
   }
   return ids;
@@ -117,22 +118,22 @@ catalog::edit_stamp administration::make_edit_stamp(const requester& caller) con
 }
 
 void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application,
-                                     update_policy policy, done answer) {
+                                     const update_policy& policy, done answer) {
   const catalog::add_application change{ports_.make_uuid(), make_edit_stamp(caller), share(std::move(application))};
   change_application(caller, change.descriptor->name, change, policy, std::move(answer));
 }
 
 void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
-                                      update_policy policy, done answer) {
+                                      const update_policy& policy, done answer) {
   const catalog::sync_application change{make_edit_stamp(caller), share(std::move(application))};
   if (!policy.rolling_delay) {
     return change_application(caller, change.descriptor->name, change, policy, std::move(answer));
   }
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  const catalog::rollout wanted{change.descriptor, *policy.rolling_delay};
-  ports_.service.sessions().strand().post([self = shared_from_this(), caller, wanted, answer = std::move(answer)] {
-    rolling_update::begin(*self, caller, wanted, answer);
-  });
+  ports_.service.sessions().strand().post(
+      [self = shared_from_this(), caller, change, policy, answer = std::move(answer)] {
+        rolling_update::begin(*self, caller, change.descriptor, policy, answer);
+      });
 }
 
 void administration::continue_rollout(const requester& caller, const std::string& name, rollout_goal goal,
@@ -144,7 +145,7 @@ void administration::continue_rollout(const requester& caller, const std::string
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
-                                        update_policy policy, done answer) {
+                                        const update_policy& policy, done answer) {
   const catalog::update_application change{make_edit_stamp(caller), share(std::move(update))};
   change_application(caller, change.update->name, change, policy, std::move(answer));
 }
@@ -169,9 +170,10 @@ void administration::instantiate_server(const requester& caller, const std::stri
 }
 
 void administration::change_application(const requester& caller, const std::string& name, catalog::change change,
-                                        update_policy policy, done answer) {
+                                        const update_policy& policy, done answer) {
   auto make_change = [name, change = std::move(change),
                       policy](const published_state& state) -> result<catalog::change> {
+    if (auto same = policy.check_tag(name, state.view.state.find_application(name)); !same) return fail(same.error());
     if (policy.spares_rollout && std::holds_alternative<catalog::sync_application>(change)) {
       if (const auto checked = check_no_running_rollout(state, name); !checked) return fail(checked.error());
     }
@@ -183,7 +185,8 @@ void administration::change_application(const requester& caller, const std::stri
   enqueue({caller, name, policy, kind, std::move(make_change), with_wait(name, policy, std::move(answer))});
 }
 
-administration::done administration::with_wait(const std::string& name, update_policy policy, done answer) const {
+administration::done administration::with_wait(const std::string& name, const update_policy& policy,
+                                               done answer) const {
   if (!policy.waits) return answer;
   const auto conclude = [answer](admin_result<void> verdict) {
     if (!verdict) verdict.error().cause.message.insert(0, "the change is stored, but ");
@@ -192,8 +195,11 @@ administration::done administration::with_wait(const std::string& name, update_p
   return [&replica = ports_.service, before = ports_.service.current(), name, policy, answer,
           conclude](const admin_result<void>& stored) {
     if (!stored) return answer(stored);
-    for_all_servers(servers_to_await(*before, *replica.current(), name, policy),
-                    std::bind_front(prove, std::ref(replica)), conclude, replica.sessions().strand());
+    const auto prove_one = [&replica, time = policy.stable_time](const std::string& server, const done& then) {
+      prove(replica, server, time, then);
+    };
+    for_all_servers(servers_to_await(*before, *replica.current(), name, policy), prove_one, conclude,
+                    replica.sessions().strand());
   };
 }
 
@@ -236,8 +242,8 @@ void administration::begin_change(const application_request& request) {
   });
 }
 
-void administration::await_rollout(const std::string& application, update_policy policy, replication::serial serial,
-                                   done answer) {
+void administration::await_rollout(const std::string& application, const update_policy& policy,
+                                   replication::serial serial, done answer) {
   const auto state = ports_.service.current();
   if (const auto* stored = state->view.state.find_application(application)) {
     // `owned` is the expanded application, without the entries whose names were already taken.

@@ -172,7 +172,7 @@ void administration::restart_server(const requester& caller, const std::string& 
   }
   const auto self = shared_from_this();
   const auto check = [self, id, answer](const admin_result<void>& started) {
-    started ? prove(self->ports_.service, id, answer) : answer(started);
+    started ? prove(self->ports_.service, id, /*stable_time=*/{}, answer) : answer(started);
   };
   // A client may start the server between the two steps.
   const auto start = [self, caller, id, check, answer = std::move(answer)](const admin_result<void>& stopped) {

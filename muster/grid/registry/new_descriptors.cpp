@@ -5,6 +5,7 @@
 #include "muster/grid/catalog/apply_application.hpp"
 #include "muster/grid/catalog/descriptor/communicators.hpp"
 #include "muster/grid/catalog/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 
 namespace muster::registry {
 namespace {
@@ -31,6 +32,16 @@ bool has_new_value(const descriptor::server_entry& entry) {
 bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::state& current) {
   const auto deployed = descriptor_after(change, current);
   return deployed && std::ranges::any_of(descriptor::expand_application(*deployed).servers, has_new_value);
+}
+
+std::set<std::string> nodes_with_environment_files(const catalog::change& change, const catalog::state& current) {
+  const auto deployed = descriptor_after(change, current);
+  if (!deployed) return {};
+  std::set<std::string> out;
+  for (const auto& entry : descriptor::expand_application(*deployed).servers) {
+    if (descriptor::has_environment_file(entry)) out.insert(entry.node);
+  }
+  return out;
 }
 
 }  // namespace muster::registry

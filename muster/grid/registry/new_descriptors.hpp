@@ -1,5 +1,8 @@
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/state.hpp"
 
@@ -8,5 +11,9 @@ namespace muster::registry {
 /// Whether the change deploys a server that a replica before 0.3 takes for invalid. Without a master, a node would then
 /// stop that server. This expands the descriptor, which may take long.
 [[nodiscard]] bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::state& current);
+
+/// The nodes of the servers that the change deploys with a file of variables. It expands the descriptor too.
+[[nodiscard]] std::set<std::string> nodes_with_environment_files(const catalog::change& change,
+                                                                 const catalog::state& current);
 
 }  // namespace muster::registry

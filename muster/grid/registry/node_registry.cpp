@@ -1,5 +1,6 @@
 #include "muster/grid/registry/node_registry.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "muster/grid/deployment/node_tracker.hpp"
@@ -116,13 +117,17 @@ void node_registry::turn(const std::shared_ptr<const published_state>& state, co
     tracker_->handle_replica_state(to_replica_state(*state, history), strand_.now());
   }
   perform(tracker_->poll_ready(strand_.now()));
+  waiters_.turn(strand_.now());
 }
 
-instant node_registry::next_deadline() const noexcept { return tracker_->next_deadline(); }
+instant node_registry::next_deadline() const noexcept {
+  return std::min(tracker_->next_deadline(), waiters_.next_deadline());
+}
 
 void node_registry::set_revocations(const trust::revocations& list) { tracker_->set_revocations(list); }
 
 void node_registry::close() {
+  waiters_.close();
   tracker_->handle_stop(strand_.now());
   perform(tracker_->poll_ready(strand_.now()));
 }

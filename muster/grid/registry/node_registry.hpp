@@ -18,6 +18,7 @@
 #include "muster/grid/node/protocol/session_event.hpp"
 #include "muster/grid/registry/node_transport.hpp"
 #include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/registry/state_waiters.hpp"
 
 namespace muster::deployment {
 class node_tracker;
@@ -82,6 +83,8 @@ class node_registry {
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls these on the strand.
+  /// For those who wait for what the nodes report.
+  [[nodiscard]] state_waiters& waiters() noexcept { return waiters_; }
   /// Passes the replica's state to the `node_tracker`, which implements the protocol with the nodes. Then sends the
   /// messages and runs the callbacks that have become due since the previous `turn`.
   void turn(const std::shared_ptr<const published_state>& state, const replication::history& history);
@@ -114,6 +117,7 @@ class node_registry {
   std::shared_ptr<const published_state> last_state_;                ///< the state that the tracker knows
   boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< by ticket
   boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
+  state_waiters waiters_;
   std::uint64_t last_ticket_{0};  ///< a ticket is the id of a request; the tracker's answer carries it
   bool publishes_steps_{false};
   bool was_term_replicated_{false};  ///< the published state does not show it

@@ -25,7 +25,8 @@ struct pending_daemon {
 [[nodiscard]] std::vector<pending_daemon> find_pending(const trust::revocations::value_type& entry,
                                                        const published_state& state,
                                                        const std::vector<problems::replica_view>& replicas,
-                                                       const agents::lost_agents& lost, const trust::machine_book& machines);
+                                                       const agents::lost_agents& lost,
+                                                       const trust::machine_book& machines);
 
 /// The programs whose descriptors the machine has had, as far as this replica knows; sorted. A server has had all.
 [[nodiscard]] std::vector<trust::deployed_program> programs_known_to(const std::string& name,

@@ -12,18 +12,27 @@ namespace {
 constexpr std::size_t driven_rollouts_max = 64;
 constexpr std::size_t announced_user_bytes_max = 256;
 
-result<void> check_nodes(const published_state& state, const catalog::rollout& wanted) {
+/// Takes out the steps of nodes that are down, if that is allowed. Those servers get the target when the rollout ends.
+result<void> check_nodes(const published_state& state, catalog::rollout& wanted, bool allows_down_nodes) {
   for (const auto& server : descriptor::expand_application(*wanted.target).servers) {
-    if (state.nodes.activity.nodes.find(server.node) != nullptr) continue;
-    if (std::ranges::count(wanted.steps, server.id, &catalog::rollout::step::server) == 0) continue;
-    return fail(errc::conflict, "this update cannot roll, because node '{}' of server '{}' is down", server.node,
-                server.id);
+    if (!is_down(state, server.node)) continue;
+    const auto step = std::ranges::find(wanted.steps, server.id, &catalog::rollout::step::server);
+    if (step == wanted.steps.end()) continue;
+    if (!allows_down_nodes) {
+      return fail(
+          errc::conflict,
+          "this update cannot roll, because node '{}' of server '{}' is down; with --allow-down it goes on, and "
+          "that node gets it when it returns",
+          server.node, server.id);
+    }
+    if (std::cmp_less(step - wanted.steps.begin(), wanted.switched)) --wanted.switched;
+    wanted.steps.erase(step);
   }
   return {};
 }
 
 /// Refuses what a plain sync would refuse. Servers that serve come last, so that their groups get help first.
-result<void> plan_steps(const published_state& state, catalog::rollout& wanted) {
+result<void> plan_steps(const published_state& state, catalog::rollout& wanted, bool allows_down_nodes) {
   auto after = state.view.state;
   std::vector<catalog::row> rows;
   const catalog::sync_application sync{/*edit=*/{}, wanted.target};
@@ -41,7 +50,13 @@ result<void> plan_steps(const published_state& state, catalog::rollout& wanted) 
   std::stable_partition(wanted.steps.begin(), wanted.steps.end(), [&](const auto& step) {
     return !step.was_running || !problems::examine_server(*state.nodes.servers.find(step.server)).empty();
   });
-  return check_nodes(state, wanted);
+  return check_nodes(state, wanted, allows_down_nodes);
+}
+
+/// Such a server gets its descriptor when its node returns.
+bool is_on_down_node(const published_state& state, const std::string& server) {
+  const auto* deployed = state.view.state.find_server(server);
+  return deployed != nullptr && is_down(state, deployed->entry.node);
 }
 
 /// For a refusal that rests on the published state; see `service::barrier`.
@@ -63,8 +78,11 @@ rolling_update::rolling_update(administration& owner, requester caller, const ca
       revision_{application.info->revision},
       progress_{std::move(progress)} {}
 
-void rolling_update::begin(administration& owner, const requester& caller, catalog::rollout wanted,
+void rolling_update::begin(administration& owner, const requester& caller,
+                           std::shared_ptr<const IceGrid::ApplicationDescriptor> target, const update_policy& policy,
                            const done& answer) {
+  catalog::rollout wanted{
+      .target = std::move(target), .delay = policy.rolling_delay.value(), .stable_time = policy.stable_time};
   const auto state = owner.ports_.service.current();
   const auto& name = wanted.target->name;
   const auto* application = state->view.state.find_application(name);
@@ -78,11 +96,12 @@ void rolling_update::begin(administration& owner, const requester& caller, catal
   if (owner.rollouts_.size() >= driven_rollouts_max) {
     return answer(refuse({errc::limit_exceeded, fmt::format("{} rollouts are running already", driven_rollouts_max)}));
   }
-  if (const auto planned = plan_steps(*state, wanted); !planned) {
-    return refuse_after_barrier(owner.ports_.service, planned.error(), answer);
-  }
+  auto planned = policy.check_tag(name, application);
+  if (planned) planned = plan_steps(*state, wanted, policy.allows_down_nodes);
+  if (!planned) return refuse_after_barrier(owner.ports_.service, planned.error(), answer);
   // A sync that changes no server still tells whether they serve.
-  auto verdict = wanted.steps.empty() ? owner.with_wait(name, {.waits = true}, answer) : answer;
+  const update_policy only_waits{.waits = true, .allows_down_nodes = policy.allows_down_nodes};
+  auto verdict = wanted.steps.empty() ? owner.with_wait(name, only_waits, answer) : answer;
   const auto update = std::make_shared<rolling_update>(owner, caller, *application, std::move(wanted));
   update->add_waiter(rollout_goal::complete, verdict);
   update->announce(/*is_driven=*/true);
@@ -98,9 +117,10 @@ void rolling_update::resume(administration& owner, const requester& caller, cons
         owner.ports_.service,
         {errc::not_found, fmt::format("there is no unfinished rollout of an application '{}'", name)}, answer);
   }
-  const auto& stored = *application->rollout;
-  if (goal == rollout_goal::complete) {
-    if (const auto checked = check_nodes(*state, stored); !checked) return answer(refuse(checked.error()));
+  auto stored = *application->rollout;
+  if (goal != rollout_goal::undo) {
+    const auto checked = check_nodes(*state, stored, goal == rollout_goal::complete_without_down_nodes);
+    if (!checked) return answer(refuse(checked.error()));
   }
   auto update = owner.rollouts_[application->row_key].lock();
   const bool is_driven = update != nullptr;
@@ -148,6 +168,12 @@ void rolling_update::add_waiter(rollout_goal goal, const done& answer) {
 
 void rolling_update::advance() {
   find_late_failure();
+  if (std::exchange(awaits_last_lines_, false)) {
+    return add_last_lines(replica_, culprit_, progress_.failure, [self = shared_from_this()](const std::string& whole) {
+      self->progress_.failure = whole;
+      self->advance();
+    });
+  }
   const std::size_t switched = progress_.switched;
   if (progress_.failure.empty()) {
     return switched < progress_.steps.size() ? switch_server(switched, switched + 1) : complete();
@@ -186,7 +212,7 @@ void rolling_update::prove_step(std::size_t index, const admin_result<void>& ins
     } else if (!verdict && index < progress_.switched) {
       culprit_ = server;
       progress_.failure = verdict.error().cause.message;
-    } else if (!verdict) {
+    } else if (!verdict && !is_on_down_node(*state, server)) {
       // The previous descriptor fails too. Going on would stop members that still serve, so an operator must ask.
       const bool is_asked =
           std::ranges::any_of(waiters_, [](const auto& waiter) { return waiter.first == rollout_goal::undo; });
@@ -196,7 +222,8 @@ void rolling_update::prove_step(std::size_t index, const admin_result<void>& ins
     advance();
   };
   if (!installed || !must_prove(index)) return conclude(installed);
-  prove(replica_, progress_.steps[index].server, conclude);
+  const bool goes_forward = index < progress_.switched;
+  prove(replica_, progress_.steps[index].server, goes_forward ? progress_.stable_time : duration{}, conclude);
   cancel_proof();
 }
 
@@ -207,14 +234,11 @@ void rolling_update::cancel_proof() {
 void rolling_update::find_late_failure() {
   const auto state = replica_.current();
   for (const auto& [server, failure_time_ms] : proven_) {
-    const auto* reported = state->nodes.servers.find(server);
-    if (reported == nullptr || !progress_.failure.empty()) continue;
-    const auto& condition = reported->status.condition;
-    const auto& cause =
-        condition.last_failure.time_ms > failure_time_ms ? condition.last_failure.cause : condition.check_failure;
-    if (cause.empty()) continue;
+    if (!progress_.failure.empty()) return;
+    progress_.failure = failure_since(*state, server, failure_time_ms);
+    if (progress_.failure.empty()) continue;
     culprit_ = server;
-    progress_.failure = fmt::format("server '{}' has failed after its update: {}", server, cause);
+    awaits_last_lines_ = true;
     // It goes back first, while the others still serve.
     std::swap(*std::ranges::find(progress_.steps, server, &catalog::rollout::step::server),
               progress_.steps.at(progress_.switched - 1));

@@ -18,8 +18,10 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
  public:
   using done = administration::done;
 
-  /// `wanted` has its target and its delay.
-  static void begin(administration& owner, const requester& caller, catalog::rollout wanted, const done& answer);
+  /// `policy` has a `rolling_delay`.
+  static void begin(administration& owner, const requester& caller,
+                    std::shared_ptr<const IceGrid::ApplicationDescriptor> target, const update_policy& policy,
+                    const done& answer);
   static void resume(administration& owner, const requester& caller, const std::string& name, rollout_goal goal,
                      const done& answer);
 
@@ -56,6 +58,7 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
   catalog::rollout progress_;
   std::map<std::string, std::int64_t> proven_;  ///< for each server, the time of its last failure before its proof
   std::string culprit_;                         ///< the server whose failure has turned the rollout back
+  bool awaits_last_lines_{false};               ///< the failure is a late one, and lacks those of `culprit_`
   std::string unrestored_;                      ///< the last failure on the way back
   std::shared_ptr<bool> forward_proof_;         ///< whether the proof of the last switched server is decided
   std::vector<std::pair<rollout_goal, done>> waiters_;

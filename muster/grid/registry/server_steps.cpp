@@ -14,12 +14,46 @@ bool has_old_node(const published_state& state, const descriptor::server_entry& 
   return node != nullptr && !node->condition;
 }
 
-/// A problem's message is the better one, because it has the error output.
-error explain_failure(const published_state& state, const std::string& server, const error& cause) {
+std::string explain_failure(const published_state& state, const std::string& server, const error& cause) {
   const auto* reported = state.nodes.servers.find(server);
   const auto found = reported != nullptr ? problems::examine_server(*reported) : problems::findings{};
-  return {errc::conflict,
-          found.empty() ? fmt::format("server '{}' does not serve: {}", server, cause.message) : found.front().message};
+  return found.empty() ? fmt::format("server '{}' does not serve: {}", server, cause.message) : found.front().message;
+}
+
+void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
+                          const admin_answer<void>& answer) {
+  add_last_lines(replica, server, message, [answer](const std::string& whole) {
+    answer(registry::refuse({errc::conflict, whole}));
+  });
+}
+
+/// Runs on the strand, when the server has just passed.
+void watch_passed_server(service& replica, const std::string& server, duration stable_time,
+                         const admin_answer<void>& answer) {
+  const auto passed = replica.current();
+  const auto* reported = passed->nodes.servers.find(server);
+  if (stable_time == duration{} || reported == nullptr || !reported->status.is_enabled) return answer({});
+  const auto find_failure = [&replica, server, node = reported->node,
+                             since = reported->status.condition.last_failure.time_ms] {
+    const auto state = replica.current();
+    return is_down(*state, node) ? fmt::format("node '{}' of server '{}' has gone down", node, server)
+                                 : failure_since(*state, server, since);
+  };
+  auto& strand = replica.sessions().strand();
+  const auto pid = reported->status.pid;
+  const auto conclude = [=, &replica, &strand](const result<void>& waited) {
+    const auto failure = find_failure();
+    if (!failure.empty()) return fail_with_last_lines(replica, server, failure, answer);
+    // A check counts as failed only after several failures. A second proof waits until the last one has passed.
+    const auto state = replica.current();
+    const auto* latest = state->nodes.servers.find(server);
+    if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
+      return prove(replica, server, /*stable_time=*/{}, answer);
+}
+    strand.post([answer, waited] { answer(waited ? admin_result<void>{} : registry::refuse(waited.error())); });
+  };
+  replica.nodes().waiters().add([find_failure] { return !find_failure().empty(); }, strand.now() + stable_time,
+                                conclude);
 }
 
 struct server_batch : std::enable_shared_from_this<server_batch> {
@@ -72,6 +106,20 @@ bool should_run(const published_state& state, const std::string& server, bool wa
   return mode == "always" || (was_running && mode != "session") || (is_wanted && mode == "on-demand");
 }
 
+bool is_down(const published_state& state, const std::string& node) {
+  const auto* found = state.nodes.activity.nodes.find(node);
+  return found == nullptr || found->presence == locator::node_presence::silent;
+}
+
+std::string failure_since(const published_state& state, const std::string& server, std::int64_t failure_time_ms) {
+  const auto* reported = state.nodes.servers.find(server);
+  if (reported == nullptr) return {};
+  const auto& condition = reported->status.condition;
+  const auto& cause =
+      condition.last_failure.time_ms > failure_time_ms ? condition.last_failure.cause : condition.check_failure;
+  return cause.empty() ? "" : fmt::format("server '{}' has failed after its update: {}", server, cause);
+}
+
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
   const auto state = replica.current();
   auto& strand = replica.sessions().strand();
@@ -85,13 +133,13 @@ void withdraw(service& replica, const std::string& server, duration delay, const
                        [&strand, then](const deployment::request_outcome&) { strand.post(then); });
 }
 
-void prove(service& replica, const std::string& server, const admin_answer<void>& answer) {
-  const auto conclude = [&replica, server, answer](const deployment::request_outcome& outcome) {
-    admin_result<void> verdict;
+void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
+  const auto conclude = [=, &replica](const deployment::request_outcome& outcome) {
     if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: it is active already
-      verdict = refuse(explain_failure(*replica.current(), server, outcome.error().cause));
+      const auto message = explain_failure(*replica.current(), server, outcome.error().cause);
+      return fail_with_last_lines(replica, server, message, answer);
     }
-    replica.sessions().strand().post([answer, verdict] { answer(verdict); });
+    replica.sessions().strand().post([=, &replica] { watch_passed_server(replica, server, stable_time, answer); });
   };
   const auto state = replica.current();
   const auto* deployed = state->view.state.find_server(server);
@@ -103,6 +151,31 @@ void prove(service& replica, const std::string& server, const admin_answer<void>
   const auto* reported = state->nodes.servers.find(server);
   if (reported != nullptr && !reported->status.is_enabled) return conclude({});
   replica.nodes().send(node, node_protocol::start_server{server}, conclude);
+}
+
+void add_last_lines(service& replica, const std::string& server, const std::string& message,
+                    const std::function<void(const std::string&)>& then) {
+  auto& strand = replica.sessions().strand();
+  const auto state = replica.current();
+  const auto* reported = state->nodes.servers.find(server);
+  const bool has_lines = problems::without_secrets(message) != message;
+  if (has_lines || reported == nullptr || is_down(*state, reported->node)) {
+    strand.post([then, message] { then(message); });
+    return;
+  }
+  const auto conclude = [=, &replica, &strand](const deployment::request_outcome& read) {
+    const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
+    std::string lines = chunk != nullptr ? chunk->text : "";
+    // After a crash the next process may run already. By now the node has reported the lines of the one that ended.
+    const auto latest = replica.current();
+    if (const auto* now = latest->nodes.servers.find(server); now != nullptr) {
+      const auto& failure = now->status.condition.last_failure;
+      if (!failure.cause.empty() && message.ends_with(failure.cause)) lines = failure.output;
+    }
+    strand.post([then, whole = problems::with_output(message, lines)] { then(whole); });
+  };
+  const node_protocol::file_read read{node_protocol::file_kind::log, std::string{node_protocol::last_lines_log}};
+  replica.nodes().send(reported->node, node_protocol::inspect{server, read}, conclude);
 }
 
 void for_all_servers(std::vector<std::string> servers, server_step step, admin_answer<void> answer, executor& strand) {

@@ -18,11 +18,20 @@ namespace muster::registry {
 /// Whether a deployed server must be active after an update. With `is_wanted`, one that starts on demand must be.
 [[nodiscard]] bool should_run(const published_state& state, const std::string& server, bool was_running,
                               bool is_wanted);
+/// Whether the node has no session or has fallen silent, and is not expected back within seconds.
+[[nodiscard]] bool is_down(const published_state& state, const std::string& node);
+/// Says that the server fails its check, or has failed later than its node's time `failure_time_ms`. Otherwise empty.
+[[nodiscard]] std::string failure_since(const published_state& state, const std::string& server,
+                                        std::int64_t failure_time_ms);
 
 /// See `node_protocol::withdraw_server`. Does nothing unless the server `is_member`, or if its node is down or too old.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
-/// See `node_protocol::prove_server`. A node of release 0.1.0 only starts the server. An error names the server.
-void prove(service& replica, const std::string& server, const admin_answer<void>& answer);
+/// See `node_protocol::prove_server`. A node of release 0.1.0 only starts the server. The server must then keep passing
+/// for `stable_time`. An error names the server, and has its last lines.
+void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
+/// Adds the server's last lines to the message about its failure.
+void add_last_lines(service& replica, const std::string& server, const std::string& message,
+                    const std::function<void(const std::string&)>& then);
 
 using server_step = std::function<void(const std::string& server, const admin_answer<void>&)>;
 /// Takes the step for many servers at a time. After a failure it begins no more, and answers with that failure.

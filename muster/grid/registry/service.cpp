@@ -5,6 +5,7 @@
 
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/new_descriptors.hpp"
+#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 namespace {
@@ -36,6 +37,28 @@ bool deploys(const catalog::change& change) {
 
 bool ends_process(replication::event_kind kind) {
   return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
+}
+
+/// An old node would start the server without its variables, and an old replica would give it to such a node.
+result<void> check_environment_files(const catalog::change& change, const publisher& published) {
+  const auto state = published.current();
+  std::set<std::string> old_nodes;
+  for (const auto& node : state->nodes.seen_nodes) {
+    if (node.protocol_version < node_protocol::version_with_environment_files) old_nodes.emplace(node.id());
+  }
+  auto replicas_are_new = published.check_all_run(std::string{release_with_environment_files});
+  if (replicas_are_new && old_nodes.empty()) return {};
+  for (const auto& node : nodes_with_environment_files(change, state->view.state)) {
+    if (!replicas_are_new) return replicas_are_new;
+    if (!old_nodes.contains(node)) continue;
+    return fail(errc::incompatible, "node '{}' is too old for a file of variables; upgrade it", node);
+  }
+  return {};
+}
+
+void begin_history(catalog::change& change) {
+  if (auto* sync = std::get_if<catalog::sync_application>(&change)) sync->begins_history = true;
+  if (auto* update = std::get_if<catalog::update_application>(&change)) update->begins_history = true;
 }
 
 }  // namespace
@@ -273,12 +296,13 @@ void service::handle_event(const replication::event& core_event) {
 
 void service::propose(catalog::change change, change_done done) {
   auto shared_done = std::make_shared<change_done>(std::move(done));
-  auto posted = strand_.try_post(
-      [this, change = std::move(change), shared_done]() mutable { propose_here(change, std::move(*shared_done)); });
+  auto posted = strand_.try_post([this, change = std::move(change), shared_done]() mutable {
+    propose_here(std::move(change), std::move(*shared_done));
+  });
   if (!posted) (*shared_done)(fail(std::move(posted).error()));
 }
 
-void service::propose_here(const catalog::change& change, change_done done) {
+void service::propose_here(catalog::change change, change_done done) {
   if (!accepts_deployments_ && deploys(change)) {
     return done(fail(errc::permission_denied,
                      "this grid takes no deployments (Muster.Registry.Deployments=0); with `muster agent`, use --tls "
@@ -293,6 +317,10 @@ void service::propose_here(const catalog::change& change, change_done done) {
   if (!checked) return done(fail(checked.error()));
   if (const auto all_are_new = deploys(change) ? publisher_.check_all_run("0.3") : result<void>{}; !all_are_new) {
     if (deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
+  }
+  if (deploys(change)) {
+    if (const auto usable = check_environment_files(change, publisher_); !usable) return done(fail(usable.error()));
+    if (publisher_.check_all_run(std::string{release_with_versions})) begin_history(change);
   }
   driver_.propose(change, std::move(done));
 }

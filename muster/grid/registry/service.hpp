@@ -184,7 +184,7 @@ class service {
   /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
 
-  void propose_here(const catalog::change& change, change_done done);
+  void propose_here(catalog::change change, change_done done);
   void follow_services();
   /// Tells the other replicas which slaves and agents this one misses, whose data it disputes, and whom it has revoked.
   void announce_members(instant now);

@@ -126,7 +126,7 @@ void trust_keeper::answer_callers(instant now) {
     auto programs = programs_known_to(caller.name, machine, state->view.state);
     const bool is_known = machines().has(caller.name) || !programs.empty();
     caller.done(revocation_report{entry.second, is_known, machine.was_server, std::move(programs), std::move(pending),
- /*spares_last_certificate=*/machine.newest_certificate_ms > entry.second});
+                                  /*spares_last_certificate=*/machine.newest_certificate_ms > entry.second});
   }
 }
 

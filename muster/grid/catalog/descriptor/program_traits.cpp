@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "muster/base/ascii.hpp"
+#include "muster/grid/catalog/descriptor/communicators.hpp"
 
 namespace muster::descriptor {
 
@@ -34,6 +35,10 @@ result<std::string> read_stop_signal(std::string_view text) {
     if (const auto known = in_lower_case(name); known == wanted || known == "sig" + wanted) return std::string{name};
   }
   return fail(errc::invalid_argument, "expected one of {}", fmt::join(names, ", "));
+}
+
+bool has_environment_file(const server_entry& server) {
+  return !property_index{server.server->propertySet.properties}[environment_file_property].empty();
 }
 
 property_source properties_of(const server_plan& plan) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 
@@ -14,6 +15,9 @@ namespace muster::descriptor {
 
 /// Returns a server's property, or an empty text if it is not set.
 using property_source = std::function<std::string_view(const std::string& name)>;
+
+/// Names a file on the server's machine, from which it gets variables.
+inline constexpr const char* environment_file_property = "Muster.EnvironmentFile";
 
 /// What a server's properties say about how its program is run (docs/reference/programs.md).
 struct program_traits {
@@ -30,6 +34,7 @@ struct program_traits {
 /// The signal that asks a server without a process object to end, such as "SIGTERM", from a value of
 /// `Muster.StopSignal`. An empty text means SIGTERM.
 [[nodiscard]] result<std::string> read_stop_signal(std::string_view text);
+[[nodiscard]] bool has_environment_file(const server_entry& server);
 /// The plan must outlive the result.
 [[nodiscard]] property_source properties_of(const server_plan& plan);
 

@@ -83,6 +83,7 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
       }
       break;
     case catalog::table::tokens: out.tokens = list_of(state.tokens()); break;
+    case catalog::table::versions:     // an export has the present state, in a form that every release can import
     case catalog::table::withdrawals:  // the master checks the adapters again
     // A rollout describes running processes, which an import does not bring along. `muster db export` warns of it.
     case catalog::table::rollouts: break;

@@ -33,7 +33,8 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
                      .requires_token = reader.boolean("Muster.Agent.Http.RequireToken"),
                      .services = *std::move(services),
                      .definitions_directory = reader.text("Muster.Agent.Services.Directory"),
-                     .runs_scripts = reader.boolean("Muster.Agent.Services.ScriptChecks")};
+                     .runs_scripts = reader.boolean("Muster.Agent.Services.ScriptChecks"),
+                     .output_kept_time = reader.seconds("Muster.Agent.Output.RemoveAfter")};
   constexpr std::string_view meta_prefix = "Muster.Agent.Meta.";
   for (const auto& [name, value] : properties) {
     if (name.starts_with(meta_prefix) && !value.empty()) out.meta.emplace(name.substr(meta_prefix.size()), value);

@@ -18,8 +18,9 @@ struct agent_settings {
   std::string anonymous_right{};  ///< of callers on other machines
   bool requires_token{false};     ///< also of callers on this machine
   service_settings services{};
-  std::string definitions_directory{};  ///< may be empty
-  bool runs_scripts{false};             ///< the files there may define checks that run one
+  std::string definitions_directory{};      ///< may be empty
+  bool runs_scripts{false};                 ///< the files there may define checks that run one
+  std::chrono::seconds output_kept_time{};  ///< of removed programs; 0: for ever
 
   friend bool operator==(const agent_settings&, const agent_settings&) = default;
 };

@@ -39,7 +39,7 @@ result<node_settings> read_node_values(const property_map& properties) {
   out.runs_programs = reader.boolean("Muster.Node.RunsPrograms");
   out.starts_without_replica = reader.boolean("Muster.Node.StartsWithoutReplica");
   out.output_bytes_max = reader.number_as<std::uint64_t>("Muster.Node.OutputSizeMax") << 20U;
-  out.default_user = reader.text("Muster.Node.DefaultUser");
+  out.programs = {reader.text("Muster.Node.DefaultUser"), reader.text("Muster.Node.EnvironmentFolder")};
   out.locator = read_locator(properties);
   out.instance_name = instance_name_of(reader.text("IceGrid.InstanceName"), out.locator);
   out.discovery = discovery_for_servers(properties, out.instance_name);
@@ -75,6 +75,9 @@ result<node_settings> read_node_values(const property_map& properties) {
   auto agent = read_agent_settings(properties);
   if (!agent) return fail(agent.error());
   out.agent = *std::move(agent);
+  // Any other folder may hold files of other programs.
+  const auto own_output = out.data_directory.substr(0, out.data_directory.rfind('/') + 1) + "output";
+  if (out.agent && out.output_directory != own_output) out.agent->output_kept_time = {};
   return out;
 }
 

@@ -23,6 +23,14 @@ struct node_trace_settings {
 };
 
 /// All settings of a node, validated and with the defaults filled in. Paths are as configured, so they may be relative.
+/// What the machine's owner grants to programs.
+struct program_rights {
+  std::string default_user{};
+  std::string environment_folder{};  ///< any program may get its variables from a file there
+
+  friend bool operator==(const program_rights&, const program_rights&) = default;
+};
+
 struct node_settings {
   std::string name;
   std::string instance_name;
@@ -52,7 +60,7 @@ struct node_settings {
   bool runs_programs{true};
   bool starts_without_replica{false};
   std::uint64_t output_bytes_max{};  ///< of each file in `output_directory`; 0: no limit
-  std::string default_user{};
+  program_rights programs{};
   std::optional<host_and_port> local_locator{};
 
   friend bool operator==(const node_settings&, const node_settings&) = default;

@@ -387,6 +387,10 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "When a file in IceGrid.Node.Output grows beyond this size, its content replaces that of <file>.1. 0 means no "
      "limit. `muster agent` sets 10.",
      ""},
+    {"Muster.Node.EnvironmentFolder", path, "/etc/muster/env", 0, 0, supported,
+     "Any program may get its variables from a file in this folder, even if its user cannot read that file. Only the "
+     "node's own user may be able to write in the folder.",
+     ""},
     {"IceGrid.Node.RedirectErrToOut", boolean, "0", 0, int_max, supported,
      "Write a server's standard error to <server>.out instead of <server>.err. This needs IceGrid.Node.Output.", ""},
     {"IceGrid.Node.WaitTime", seconds, "60", 1, int_max, supported,
@@ -451,6 +455,8 @@ constexpr auto agent_rows = std::to_array<property_spec>({
     {"Muster.Agent.Address", text, "127.0.0.1", 0, 0, supported,
      "The address of this machine in the catalog, and of each instance that gives none.", ""},
     {"Muster.Agent.Meta.*", text, "", 0, 0, supported, "Metadata of this node, for the parameter node-meta.", ""},
+    {"Muster.Agent.Output.RemoveAfter", seconds, "604800", 0, int_max, supported,
+     "How long the agent keeps the output of a removed program in its own folder `output`. 0 means for ever.", ""},
     {"Muster.Agent.Services.Directory", path, "", 0, 0, supported,
      "A folder of JSON or HCL files that define services and checks.", ""},
     {"Muster.Agent.Services.ScriptChecks", boolean, "0", 0, int_max, supported,

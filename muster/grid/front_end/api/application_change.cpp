@@ -44,6 +44,14 @@ const char* outcome_of(const catalog::application* before, const IceGrid::Applic
   return descriptor::encode(before->info->descriptor) == descriptor::encode(*after) ? "unchanged" : "updated";
 }
 
+boost::json::object servers_json(const descriptor::difference& servers) {
+  return {{"added", texts_json(servers.added)},
+          {"removed", texts_json(servers.removed)},
+          {"changed", texts_json(servers.changed)},
+          {"restarted", texts_json(servers.restarted)},
+          {"untouched", texts_json(servers.untouched)}};
+}
+
 boost::json::array changed_values(const catalog::application* before, const IceGrid::ApplicationDescriptor* after) {
   const boost::json::object empty = application_json({}, {});
   return changes_between(before != nullptr ? application_json(before->info->descriptor, *before->owned) : empty,

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 
+#include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/state.hpp"
 
 /// What `muster app` and the routes say about a change. `before` is null for an addition, and `after` for a removal.
@@ -14,6 +16,7 @@ void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, d
 
 /// "added", "removed", "updated" or "unchanged".
 [[nodiscard]] const char* outcome_of(const catalog::application* before, const IceGrid::ApplicationDescriptor* after);
+[[nodiscard]] boost::json::object servers_json(const descriptor::difference& servers);
 /// See `changes_between`. The values may be secrets.
 [[nodiscard]] boost::json::array changed_values(const catalog::application* before,
                                                 const IceGrid::ApplicationDescriptor* after);

@@ -1,6 +1,7 @@
 #include "muster/grid/front_end/api/application_json.hpp"
 
 #include <map>
+#include <unordered_map>
 
 #include <IceGrid/Descriptor.h>
 
@@ -179,11 +180,31 @@ json::object node_json(const IceGrid::NodeDescriptor& node) {
           {"property_sets", map_json(node.propertySets, property_set_json)}};
 }
 
+/// The items of `list` that `other` lacks. An item of `other` makes up for only one.
+json::array items_beyond(const json::array& list, const json::array& other) {
+  std::unordered_map<json::value, std::size_t> left;
+  for (const auto& item : other) ++left[item];
+  json::array out;
+  for (const auto& item : list) {
+    auto& count = left[item];
+    if (count == 0) {
+      out.push_back(item);
+    } else {
+      --count;
+    }
+  }
+  return out;
+}
+
 void append_changes(json::array& out, json::array& path, const json::object& before, const json::object& after) {
   const auto compare = [&](json::string_view name, const json::value& old_value, const json::value& new_value) {
     path.emplace_back(name);
     if (old_value.is_object() && new_value.is_object()) {
       append_changes(out, path, old_value.get_object(), new_value.get_object());
+    } else if (old_value != new_value && old_value.is_array() && new_value.is_array()) {
+      out.emplace_back(json::object{{"path", path},
+                                    {"before", items_beyond(old_value.get_array(), new_value.get_array())},
+                                    {"after", items_beyond(new_value.get_array(), old_value.get_array())}});
     } else if (old_value != new_value) {
       out.emplace_back(json::object{{"path", path}, {"before", old_value}, {"after", new_value}});
     }

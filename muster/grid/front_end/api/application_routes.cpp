@@ -43,19 +43,31 @@ result<valid_application> read_valid_application(const call& asked) {
                            std::move(expanded), std::move(warnings), stored};
 }
 
-json::object summarise_change(const valid_application& change) {
-  const descriptor::contents empty;
-  const auto servers =
-      descriptor::difference_of(change.stored != nullptr ? *change.stored->owned : empty, change.expanded);
-  const json::object lists{{"added", texts_json(servers.added)},
-                           {"removed", texts_json(servers.removed)},
-                           {"changed", texts_json(servers.changed)},
-                           {"restarted", texts_json(servers.restarted)},
-                           {"untouched", texts_json(servers.untouched)}};
-  return {{"name", text(change.wanted->name)},
-          {"outcome", outcome_of(change.stored, change.wanted.get())},
-          {"servers", lists},
-          {"warnings", texts_json(change.warnings)}};
+json::object summarise_sync(const valid_application& change) {
+  auto out = summarise_change(change.stored, *change.wanted, change.expanded);
+  out["warnings"] = texts_json(change.warnings);
+  return out;
+}
+
+/// Reads the parameters that all changes have.
+result<registry::update_policy> common_policy_of(const call& asked, bool waits, bool rolls) {
+  const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
+  if (!delay) return fail(delay.error());
+  const auto stable_time = parse_delay(asked.parameter("stable", "0s"));
+  if (!stable_time) return fail(errc::invalid_argument, "'stable' must be a time of up to 24h, such as 30s");
+  const auto allows_down = asked.flag("allow-down");
+  if (!allows_down) return fail(allows_down.error());
+  registry::update_policy policy{.restarts = registry::restarts::avoided,
+                                 .is_reviewed = true,
+                                 .waits = waits || rolls,
+                                 .stable_time = *stable_time,
+                                 .allows_down_nodes = *allows_down};
+  if (!policy.waits && (*allows_down || *stable_time != duration{})) {
+    return fail(errc::invalid_argument, "'stable' and 'allow-down' go only with wait=true or rolling=true");
+  }
+  if (rolls) policy.rolling_delay = *delay;
+  if (asked.target.parameters.contains("if-tag")) policy.expected_tag = asked.parameter("if-tag");
+  return policy;
 }
 
 json::object summarise_rollout(const call& asked, const catalog::application& application) {
@@ -93,17 +105,29 @@ result<registry::update_policy> policy_of(const call& asked) {
     return fail(errc::invalid_argument, "'delay' goes only with rolling=true, and 'restart' only without it");
   }
   if (*rolls && *is_forced) return fail(errc::invalid_argument, "'force' goes only without rolling=true");
-  const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
-  if (!delay) return fail(delay.error());
-  registry::update_policy policy{.restarts = registry::restarts::avoided,
-                                 .is_reviewed = true,
-                                 .waits = *waits || *rolls,
-                                 .spares_rollout = !*is_forced};
-  if (*rolls) policy.rolling_delay = *delay;
-  if (asked.target.parameters.contains("restart")) {
-    policy.restarts = *restarts ? registry::restarts::allowed : registry::restarts::refused;
-  }
-  return policy;
+  return common_policy_of(asked, *waits, *rolls).map([&](registry::update_policy policy) {
+    policy.spares_rollout = !*is_forced;
+    if (asked.target.parameters.contains("restart")) {
+      policy.restarts = *restarts ? registry::restarts::allowed : registry::restarts::refused;
+    }
+    return policy;
+  });
+}
+
+result<registry::update_policy> rolling_policy_of(const call& asked) {
+  return common_policy_of(asked, /*waits=*/true, /*rolls=*/true);
+}
+
+result<const catalog::application*> application_of(const call& asked) {
+  if (const auto* application = asked.state->view.state.find_application(asked.name)) return application;
+  return fail(errc::not_found, "there is no application '{}'", asked.name);
+}
+
+json::object summarise_change(const catalog::application* before, const IceGrid::ApplicationDescriptor& after,
+                              const descriptor::contents& expanded) {
+  const descriptor::contents empty;
+  const auto servers = descriptor::difference_of(before != nullptr ? *before->owned : empty, expanded);
+  return {{"name", text(after.name)}, {"outcome", outcome_of(before, &after)}, {"servers", servers_json(servers)}};
 }
 
 json::array applications_of(const call& asked) {
@@ -132,11 +156,11 @@ void list_applications(const call& asked) {
 }
 
 void describe_application(const call& asked) {
-  const auto* application = asked.state->view.state.find_application(asked.name);
-  if (application == nullptr) {
-    return asked.refuse({errc::not_found, fmt::format("there is no application '{}'", asked.name)});
-  }
+  const auto found = application_of(asked);
+  if (!found) return asked.refuse(found.error());
+  const auto* application = *found;
   auto out = summarise_application(asked, *application);
+  out["tag"] = registry::tag_of(application);
   out["problems"] = problems_of(asked, "application");
   if (asked.sees_secrets) out["descriptor"] = application_json(application->info->descriptor, *application->owned);
   asked.answer(std::move(out));
@@ -157,7 +181,7 @@ void diff_application(const call& asked) {
   std::vector<catalog::row> rows;
   const auto applied = catalog::apply(trial, change, asked.state->serial.value() + 1, rows);
   if (!applied) return asked.refuse(applied.error());
-  auto out = summarise_change(*valid);
+  auto out = summarise_sync(*valid);
   out["changes"] = changed_values(valid->stored, valid->wanted.get());
   asked.answer(std::move(out));
 }
@@ -166,7 +190,7 @@ void sync_application(const call& asked) {
   auto policy = policy_of(asked);
   const auto valid = policy ? read_valid_application(asked) : fail(policy.error());
   if (!valid) return asked.refuse(valid.error());
-  const auto answer = [asked, summary = summarise_change(*valid)](const registry::admin_result<void>& outcome) {
+  const auto answer = [asked, summary = summarise_sync(*valid)](const registry::admin_result<void>& outcome) {
     outcome ? asked.answer(summary) : asked.refuse(outcome.error().cause);
   };
   auto& administration = *asked.replica.administration;
@@ -180,8 +204,11 @@ void remove_application(const call& asked) {
 }
 
 void resume_rollout(const call& asked) {
-  asked.replica.administration->continue_rollout(asked.caller, asked.name, registry::rollout_goal::complete,
-                                                 asked.then(list_applications));
+  using enum registry::rollout_goal;
+  const auto allows_down = asked.flag("allow-down");
+  if (!allows_down) return asked.refuse(allows_down.error());
+  asked.replica.administration->continue_rollout(
+      asked.caller, asked.name, *allows_down ? complete_without_down_nodes : complete, asked.then(list_applications));
 }
 
 void undo_rollout(const call& asked) {

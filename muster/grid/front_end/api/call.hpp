@@ -81,6 +81,18 @@ void resume_rollout(const call& asked);
 void undo_rollout(const call& asked);
 /// Reads the parameters of a sync.
 [[nodiscard]] result<registry::update_policy> policy_of(const call& asked);
+/// Likewise for a change that always rolls.
+[[nodiscard]] result<registry::update_policy> rolling_policy_of(const call& asked);
+/// The application that the route names. Never null.
+[[nodiscard]] result<const catalog::application*> application_of(const call& asked);
+/// What becomes of the servers. `before` is null for a new application.
+[[nodiscard]] json::object summarise_change(const catalog::application* before,
+                                            const IceGrid::ApplicationDescriptor& after,
+                                            const descriptor::contents& expanded);
+// version_routes.cpp
+void list_versions(const call& asked);
+void describe_rollback(const call& asked);
+void roll_back(const call& asked);
 // change_routes.cpp
 void list_descriptors(const call& asked);
 void get_default_templates(const call& asked);

@@ -17,6 +17,9 @@ struct route {
   std::array<std::string_view, 11> parameters{};
 };
 
+constexpr decltype(route::parameters) sync_parameters{"restart", "wait",   "rolling",    "delay",
+                                                      "force",   "stable", "allow-down", "if-tag"};
+
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
 constexpr route_needs for_master{right::admin, route_kind::change};
@@ -66,22 +69,21 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/applications", for_readers, list_applications, {"consistent"}},
     {"POST", "/api/v1/applications/validate", for_admins, validate_application},
     {"POST", "/api/v1/applications/diff", for_admins, diff_application},
-    {"POST",
-     "/api/v1/applications/sync",
-     for_master,
-     sync_application,
-     {"restart", "wait", "rolling", "delay", "force"}},
+    {"POST", "/api/v1/applications/sync", for_master, sync_application, sync_parameters},
     {"GET", "/api/v1/applications/*", for_readers, describe_application},
     {"DELETE", "/api/v1/applications/*", for_master, remove_application},
-    {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout},
+    {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout, {"allow-down"}},
     {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout},
+    {"GET", "/api/v1/applications/*/versions", for_readers, list_versions},
+    {"GET", "/api/v1/applications/*/rollback", for_admins, describe_rollback, {"version"}},
+    {"POST",
+     "/api/v1/applications/*/rollback",
+     {right::admin, route_kind::change, "0.5"},
+     roll_back,
+     {"version", "force", "delay", "stable", "allow-down", "if-tag"}},
     {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
     {"GET", "/api/v1/templates", for_admins, get_default_templates},
-    {"POST",
-     "/api/v1/changes",
-     {right::admin, route_kind::change, "0.4"},
-     apply_change,
-     {"restart", "wait", "rolling", "delay", "force"}},
+    {"POST", "/api/v1/changes", {right::admin, route_kind::change, "0.4"}, apply_change, sync_parameters},
     {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
     {"GET", "/api/v1/groups/*", for_readers, describe_group},
     {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
@@ -161,6 +163,9 @@ route_needs needs_of(const request& asked) {
   if (target->parameters.contains("grpc") ||
       ((*found)->handler == sync_application && target->parameters.contains("force"))) {
     needs.since = "0.3";
+  }
+  for (const char* name : {"stable", "allow-down", "if-tag"}) {
+    if (target->parameters.contains(name)) needs.since = "0.5";
   }
   return needs;
 }

@@ -3,8 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "muster/base/duration_text.hpp"
 
 namespace muster::api {
@@ -22,16 +20,6 @@ result<duration> parse_delay(std::string_view text) {
   const bool has_unit = text.find_first_not_of("0123456789. ") != std::string_view::npos;
   if (delay && *delay <= std::chrono::hours{24} && (has_unit || *delay == duration{})) return *delay;
   return fail(errc::invalid_argument, "the delay must be a time of up to 24h, such as 30s");
-}
-
-std::string to_time_text(std::int64_t time_ms) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds{time_ms}};
-  const auto midnight = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date{midnight};
-  const std::chrono::hh_mm_ss clock{time - midnight};
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), clock.hours().count(),
-                     clock.minutes().count(), clock.seconds().count(), clock.subseconds().count());
 }
 
 }  // namespace muster::api

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
+#include "muster/base/time_text.hpp"
 #include "muster/base/url.hpp"
 
 /// The forms in which requests and answers write names and times.
@@ -16,16 +16,19 @@ inline constexpr std::size_t target_bytes_max = 65'536;
 using muster::parsed_target;
 using muster::percent_decode;
 using muster::percent_encode;
+using muster::to_time_text;
 
 /// Splits `/a/b?c=d&e=f`, and undoes the escapes. Fails with `invalid_argument`.
 [[nodiscard]] result<parsed_target> parse_target(std::string_view target);
+
+/// Whether the answer to a change with this target may take as long as a rollout.
+[[nodiscard]] inline bool waits_for_servers(std::string_view target) {
+  return target.starts_with("/api/v1/applications/") || target.find("wait=true") != std::string_view::npos;
+}
 
 /// How long a withdrawn member of a group keeps running before its restart, unless the caller says otherwise.
 inline constexpr std::string_view restart_delay_default = "1s";
 /// Fails with `invalid_argument` unless the text is a time of up to a day, with a unit.
 [[nodiscard]] result<duration> parse_delay(std::string_view text);
-
-/// Formats milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
-[[nodiscard]] std::string to_time_text(std::int64_t time_ms);
 
 }  // namespace muster::api

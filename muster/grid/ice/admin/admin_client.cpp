@@ -7,6 +7,7 @@
 #include <Ice/Ice.h>
 #include <IceGrid/Registry.h>
 
+#include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/grid/ice/trust/login_guard.hpp"
@@ -220,7 +221,7 @@ result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor
 }
 
 result<api::response> admin_client::call(const api::request& asked) const {
-  const int change_timeout_ms = asked.target.starts_with("/api/v1/applications/") ? -1 : deployment_timeout_ms;
+  const int change_timeout_ms = api::waits_for_servers(asked.target) ? -1 : deployment_timeout_ms;
   const int timeout_ms = asked.method == "GET" ? login_timeout_ms : change_timeout_ms;
   const auto door = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
   try {

@@ -1,7 +1,5 @@
 #include "muster/grid/node/processes/file_chunks.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,7 +7,7 @@
 #include <cerrno>
 
 #include "muster/base/utf8.hpp"
-#include "muster/os/file.hpp"
+#include "muster/grid/node/processes/regular_file.hpp"
 
 namespace muster::os {
 namespace {
@@ -58,22 +56,20 @@ bool has_lost_position(const result<file_chunk>& chunk) { return !chunk && chunk
 class text_file {
  public:
   static result<text_file> open(const std::filesystem::path& path) {
+    auto opened = open_regular_file(path);
+    if (!opened) return fail(opened.error());
     text_file file;
     file.path_ = path;
-    // The type is checked first, because opening a pipe or a device has side effects.
-    struct stat status {};
-    if (::stat(path.c_str(), &status) != 0) return file.errno_failure();
-    if (!S_ISREG(status.st_mode)) return fail(errc::unavailable, "'{}' is not a regular file", path.string());
-    file.fd_ = file_descriptor{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
-    if (!file.fd_ || ::fstat(file.fd_.get(), &status) != 0) return file.errno_failure();
-    file.size_ = static_cast<std::uint64_t>(status.st_size);
+    file.fd_ = std::move(opened->fd);
+    file.size_ = opened->size;
     return file;
   }
 
   [[nodiscard]] bytes identity() const { return file_identity(fd_.get()); }
   [[nodiscard]] bool is_empty() const noexcept { return size_ == 0; }
 
-  [[nodiscard]] result<file_position> find_last_lines(std::int32_t count, std::uint64_t not_before = 0) const {
+  /// Takes the lines that it has found off `count`, unless that is negative.
+  [[nodiscard]] result<file_position> find_last_lines(std::int32_t& count, std::uint64_t not_before = 0) const {
     const auto first = not_before <= size_ ? not_before : 0;
     if (count < 0 || is_empty()) return position_at(first);
     if (count == 0) return position_at(size_);
@@ -87,6 +83,7 @@ class text_file {
       }
       end = begin;
     }
+    --count;
     return position_at(first);
   }
 
@@ -149,13 +146,21 @@ std::optional<text_file> find_rotated(const std::filesystem::path& path, const b
   return std::nullopt;
 }
 
+result<file_position> find_start(const std::filesystem::path& path, const text_file& file, std::int32_t lines,
+                                 last_lines_in scope) {
+  auto start = file.find_last_lines(lines);
+  if (!start || lines == 0 || scope == last_lines_in::file) return start;
+  const auto former = text_file::open(path.string() + ".1");
+  return former ? former->find_last_lines(lines) : start;
+}
+
 }  // namespace
 
-result<file_chunk> read_chunk(const std::filesystem::path& path, const node_protocol::file_read& request) {
+result<file_chunk> read_chunk(const std::filesystem::path& path, const node_protocol::file_read& request,
+                              last_lines_in scope) {
   const auto file = text_file::open(path);
   if (!request.from) {
-    if (!file) return fail(file.error());
-    auto start = file->find_last_lines(request.last_lines);
+    auto start = file ? find_start(path, *file, request.last_lines, scope) : fail(file.error());
     if (!start) return fail(start.error());
     return file_chunk{.next = *std::move(start)};
   }
@@ -182,7 +187,8 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
 
 result<file_chunk> read_last_lines(const std::filesystem::path& path, std::uint64_t not_before) {
   const auto file = text_file::open(path);
-  const auto start = file ? file->find_last_lines(/*count=*/3, not_before) : fail(file.error());
+  std::int32_t count = 3;
+  const auto start = file ? file->find_last_lines(count, not_before) : fail(file.error());
   return start ? file->read_from(*start, /*bytes_max=*/1000) : fail(start.error());
 }
 

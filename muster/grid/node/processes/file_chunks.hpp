@@ -6,6 +6,9 @@
 
 namespace muster::os {
 
+/// Whether the last lines may begin in `<path>.1`, if the file itself has too few.
+enum class last_lines_in : bool { file, both_files };
+
 /// Reads the next chunk of a text file that another process writes. The call blocks. Only the chunk is in memory.
 ///
 /// - A truncated file is read again from its beginning. If `<path>.1` is a copy of it, the rest of that comes first.
@@ -15,7 +18,8 @@ namespace muster::os {
 ///
 /// Fails with `unavailable` if the file cannot be read or is not a regular file.
 [[nodiscard]] result<node_protocol::file_chunk> read_chunk(const std::filesystem::path& path,
-                                                           const node_protocol::file_read& request);
+                                                           const node_protocol::file_read& request,
+                                                           last_lines_in scope = last_lines_in::file);
 
 /// Reads the last three lines, up to 1,000 bytes, of what was written after the file had `not_before` bytes. If the
 /// file is smaller by now, it was truncated, and all of it counts. Blocks and fails like `read_chunk`.

@@ -55,6 +55,21 @@ TEST_F(followed_file, is_read_from_the_requested_last_lines_however_long_they_ar
   for (const auto lines : {4, 5, -1}) EXPECT_EQ(read_last(lines), "\n" + long_line + "\n\nend\n");
 }
 
+TEST_F(followed_file, has_its_last_lines_also_just_after_a_rotation) {
+  append(path_.string() + ".1", "1\n2\n");
+  append(path_, "");
+  const auto read_last_of_both = [&](std::int32_t lines) {
+    position_ = read_chunk(path_, {.last_lines = lines}, last_lines_in::both_files).value().next;
+    return read_rest();
+  };
+  EXPECT_EQ(read_last_of_both(1), "2\n");
+  append(path_, "3\n4");
+  EXPECT_EQ(read_last_of_both(2), "3\n4");
+  EXPECT_EQ(read_last_of_both(3), "2\n3\n4");
+  EXPECT_EQ(read_last_of_both(-1), "1\n2\n3\n4");
+  EXPECT_EQ(read_last(3), "3\n4");
+}
+
 TEST_F(followed_file, never_splits_a_character_between_chunks) {
   append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
   for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {

@@ -1,8 +1,13 @@
 #include "muster/grid/node/processes/file_reader.hpp"
 
+#include <algorithm>
+
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/configuration.hpp"
 #include "muster/grid/node/processes/file_chunks.hpp"
 #include "muster/grid/node/processes/file_user_guard.hpp"
+#include "muster/grid/node/processes/output_journal.hpp"
+#include "muster/grid/node/protocol/journal_format.hpp"
 
 namespace muster::os {
 namespace {
@@ -20,6 +25,21 @@ std::string_view stream_property(file_kind kind) {
   return kind == file_kind::standard_output ? "Ice.StdOut" : "Ice.StdErr";
 }
 
+bool is_without_ice(const descriptor::server_plan& plan) {
+  return !descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+}
+
+std::string without_times(std::string_view journal) {
+  std::string out;
+  while (!journal.empty()) {
+    if (node_protocol::read_journal_lead(journal)) journal.remove_prefix(node_protocol::journal_lead_bytes);
+    const auto end = std::min(journal.find('\n'), journal.find(node_protocol::journal_break));
+    if (end != 0) out.append(journal.substr(0, end)) += '\n';
+    journal.remove_prefix(end == journal.npos ? journal.size() : end + 1);
+  }
+  return out;
+}
+
 /// As in IceGrid, the path of a log is relative to the node's working directory. The path of a standard stream is
 /// relative to the server's working directory, because the server opens that file itself.
 result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
@@ -28,6 +48,9 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
     const auto requested = full_path(request.log).lexically_normal();
     for (const auto& log : plan.logs) {
       if (full_path(log).lexically_normal() == requested) return full_path(log);
+    }
+    if (const auto journal = journal_path_of(plan); request.log == node_protocol::journal_log && !journal.empty()) {
+      return journal;
     }
     return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
                 plan.id, request.log);
@@ -73,7 +96,10 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
                                    const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
   if (!file) return done(fail(file.error()));
-  const auto read = [request](const std::filesystem::path& path) { return read_chunk(path, request); };
+  // IceGrid's clients expect the lines of one file.
+  const bool is_own_output = request.kind != file_kind::log || request.log == node_protocol::journal_log;
+  const auto scope = is_own_output && is_without_ice(plan) ? last_lines_in::both_files : last_lines_in::file;
+  const auto read = [request, scope](const std::filesystem::path& path) { return read_chunk(path, request, scope); };
   post(*file, as_user_of(plan, allows_root, *file, read), done);
 }
 
@@ -81,7 +107,12 @@ void file_reader::read_error_output(const descriptor::server_plan& plan, bool al
                                     const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, {.kind = file_kind::standard_error});
   if (!file) return done(fail(file.error()));
-  const auto read = [not_before](const std::filesystem::path& path) { return read_last_lines(path, not_before); };
+  const auto read = [not_before, journal = journal_path_of(plan)](const std::filesystem::path& path) {
+    auto lines = read_last_lines(journal, not_before);
+    if (!lines) return read_last_lines(path, not_before);
+    lines->text = without_times(lines->text);
+    return lines;
+  };
   post(*file, as_user_of(plan, allows_root, *file, read), done);
 }
 

@@ -27,7 +27,7 @@ class file_reader {
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);
-  /// Likewise for `read_last_lines` of the server's standard error.
+  /// Likewise for `read_last_lines` of the server's journal, or without one of its standard error.
   void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
                          const node_protocol::inspection_done& done);
   /// Waits for the reads in progress. Reads that are requested later get no answer.

@@ -7,8 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <csignal>
 #include <cstring>
 #include <memory>
@@ -17,7 +19,9 @@
 #include <vector>
 
 #include "muster/grid/node/processes/environment.hpp"
+#include "muster/grid/node/processes/output_journal.hpp"
 #include "muster/grid/node/processes/spawn.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::os {
 namespace {
@@ -29,15 +33,22 @@ constexpr std::size_t pipe_bytes_max = std::size_t{1} << 20U;
 /// The reading end of a pipe, and the file for its content.
 using stream_fds = std::array<int, 2>;
 
-/// A request is one byte, with or without a stream. The copier answers with one byte when it has emptied all its pipes.
+/// A `journal_request` as it travels. Both processes run the same program.
+struct journal_fields {
+  std::array<char, PATH_MAX> path{};
+  std::uint64_t bytes_max{0};
+  bool is_error_output{false};
+};
+
+/// A request comes with or without a stream. The copier answers with one byte when it has emptied all its pipes.
 struct copier_request {
   copier_request() = default;
   copier_request(const copier_request&) = delete;
   copier_request& operator=(const copier_request&) = delete;
   ~copier_request() = default;
 
-  char byte{};
-  iovec content{&byte, 1};
+  journal_fields journal{};
+  iovec content{&journal, sizeof journal};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(stream_fds))> control{};
   msghdr message{.msg_name = nullptr,
                  .msg_namelen = 0,
@@ -48,8 +59,11 @@ struct copier_request {
                  .msg_flags = 0};
 };
 
-bool ask_copier(int socket, const std::optional<stream_fds>& stream) {
+bool ask_copier(int socket, const std::optional<stream_fds>& stream, const journal_request& journal = {}) {
   copier_request request;
+  if (journal.path.size() < request.journal.path.size()) std::ranges::copy(journal.path, request.journal.path.begin());
+  request.journal.bytes_max = journal.bytes_max;
+  request.journal.is_error_output = journal.is_error_output;
   if (auto* header = CMSG_FIRSTHDR(&request.message); stream) {
     header->cmsg_len = CMSG_LEN(sizeof(stream_fds));
     header->cmsg_level = SOL_SOCKET;
@@ -58,15 +72,16 @@ bool ask_copier(int socket, const std::optional<stream_fds>& stream) {
   } else {
     request.message.msg_controllen = 0;
   }
-  if (::sendmsg(socket, &request.message, MSG_NOSIGNAL | MSG_DONTWAIT) != 1) return false;
+  if (::sendmsg(socket, &request.message, MSG_NOSIGNAL | MSG_DONTWAIT) <= 0) return false;
   pollfd answer{socket, POLLIN, 0};
   int ready = 0;
   while ((ready = ::poll(&answer, 1, copier_patience_ms)) < 0 && errno == EINTR) continue;
-  return ready == 1 && ::recv(socket, &request.byte, 1, MSG_DONTWAIT) == 1;
+  char byte{};
+  return ready == 1 && ::recv(socket, &byte, 1, MSG_DONTWAIT) == 1;
 }
 
 /// Returns the writing end of a new pipe that the copier empties into `file`, or none.
-file_descriptor hand_over_pipe(int socket, const file_descriptor& file) {
+file_descriptor hand_over_pipe(int socket, const file_descriptor& file, const journal_request& journal) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
   const file_descriptor read_end{ends[0]};
@@ -74,7 +89,7 @@ file_descriptor hand_over_pipe(int socket, const file_descriptor& file) {
   ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
   // The program opens /dev/stderr with its own user's rights. Only those who may trace it can reach the pipe.
   ::fchmod(write_end.get(), DEFFILEMODE);
-  return ask_copier(socket, stream_fds{read_end.get(), file.get()}) ? std::move(write_end) : file_descriptor{};
+  return ask_copier(socket, stream_fds{read_end.get(), file.get()}, journal) ? std::move(write_end) : file_descriptor{};
 }
 
 class copier_loop {
@@ -83,59 +98,84 @@ class copier_loop {
     while (watched_.size() > 1 || watched_.front().fd >= 0) {
       // The kernel looks at the socket first. So the pipes show all that was written before a request.
       if (::poll(watched_.data(), watched_.size(), /*timeout=*/-1) <= 0) continue;
-      for (auto index = watched_.size() - 1; index > 0; --index) {
-        if (watched_[index].revents != 0 && !copy(index)) remove(index);
+      // Standard output comes first, because an error is more often the last thing that a program writes.
+      for (std::size_t index = 1; index < watched_.size(); ++index) {
+        if (watched_[index].revents != 0 && !copy(index)) remove(index--);
       }
       if (watched_.front().revents != 0 && !answer_request()) ::close(std::exchange(watched_.front().fd, -1));
     }
   }
 
  private:
+  struct target {
+    file_descriptor file;
+    std::shared_ptr<output_journal> journal;  ///< may be null
+    std::string_view stream;
+  };
+
   /// Returns false at the end of the pipe. What the disk refuses is dropped, so that a full disk stops no program.
   bool copy(std::size_t index) {
     const auto size = ::read(watched_[index].fd, buffer_->data(), buffer_->size());
     if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
-    std::ignore = write_all(files_[index].get(), {buffer_->data(), static_cast<std::size_t>(size)}, "output");
+    const byte_view content{buffer_->data(), static_cast<std::size_t>(size)};
+    const auto& [file, journal, stream] = targets_[index];
+    std::ignore = write_all(file.get(), content, "output");
+    if (journal) {
+      journal->append(stream, {reinterpret_cast<const char*>(content.data()), content.size()}, wall_clock_ms());
+    }
     return true;
   }
 
   void remove(std::size_t index) {
     ::close(watched_[index].fd);
     watched_.erase(watched_.begin() + static_cast<std::ptrdiff_t>(index));
-    files_.erase(files_.begin() + static_cast<std::ptrdiff_t>(index));
+    targets_.erase(targets_.begin() + static_cast<std::ptrdiff_t>(index));
+  }
+
+  /// The streams of a program share their journal.
+  std::shared_ptr<output_journal> journal_for(const journal_fields& wanted, int file) const {
+    const std::filesystem::path path{wanted.path.data()};
+    struct stat model {};
+    if (path.empty() || ::fstat(file, &model) != 0) return nullptr;
+    for (const auto& known : targets_) {
+      if (known.journal && known.journal->path() == path) return known.journal;
+    }
+    return std::make_shared<output_journal>(path, wanted.bytes_max, model);
   }
 
   /// Returns false if the node has gone, or if this process can hold no more files.
   bool answer_request() {
     const int socket = watched_.front().fd;
     copier_request request;
-    if (::recvmsg(socket, &request.message, 0) != 1 || (request.message.msg_flags & MSG_CTRUNC) != 0) return false;
+    if (::recvmsg(socket, &request.message, 0) <= 0 || (request.message.msg_flags & MSG_CTRUNC) != 0) return false;
     if (const auto* header = CMSG_FIRSTHDR(&request.message)) {
       stream_fds stream{};
       std::memcpy(stream.data(), CMSG_DATA(header), sizeof stream);
       watched_.push_back({stream[0], POLLIN, 0});
-      files_.emplace_back(stream[1]);
+      targets_.push_back({file_descriptor{stream[1]}, journal_for(request.journal, stream[1]),
+                          request.journal.is_error_output ? "stderr" : "stdout"});
     }
-    return ::send(socket, &request.byte, 1, MSG_NOSIGNAL) == 1;
+    return ::send(socket, "", 1, MSG_NOSIGNAL) == 1;
   }
 
   using buffer = std::array<std::uint8_t, pipe_bytes_max>;
 
-  std::vector<pollfd> watched_{{STDOUT_FILENO, POLLIN, 0}};               ///< the socket, and then the pipes
-  std::vector<file_descriptor> files_ = std::vector<file_descriptor>(1);  ///< at the index of their pipes
+  std::vector<pollfd> watched_{{STDOUT_FILENO, POLLIN, 0}};  ///< the socket, and then the pipes
+  std::vector<target> targets_ = std::vector<target>(1);     ///< at the index of their pipes
   const std::unique_ptr<buffer> buffer_{std::make_unique_for_overwrite<buffer>()};
 };
 
 }  // namespace
 
-file_descriptor output_copier::pipe_to(file_descriptor file) {
+file_descriptor output_copier::pipe_to(file_descriptor file, const journal_request& journal) {
   if (!file || program_.empty()) return file;
   const std::lock_guard lock{mutex_};
-  auto pipe = socket_ ? hand_over_pipe(socket_.get(), file) : file_descriptor{};
+  auto pipe = socket_ ? hand_over_pipe(socket_.get(), file, journal) : file_descriptor{};
   // A copier that has not answered may still read its pipe, so the next one gets another.
-  if (!pipe && start()) pipe = hand_over_pipe(socket_.get(), file);
+  if (!pipe && start()) pipe = hand_over_pipe(socket_.get(), file, journal);
   if (pipe) return pipe;
   socket_ = {};
+  if (!journal.path.empty()) ::unlink(journal.path.c_str());  // readers would take it for all of the output
   return file;
 }
 

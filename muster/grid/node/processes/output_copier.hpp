@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -12,6 +13,13 @@ namespace muster::os {
 /// The name under which a node starts its own program to run `copy_output`.
 inline constexpr std::string_view output_copier_name = "output-copier";
 
+/// See `output_journal`.
+struct journal_request {
+  std::string path{};  ///< empty for none
+  std::uint64_t bytes_max{0};
+  bool is_error_output{false};
+};
+
 /// Puts a pipe between programs and their output files. Without one, a program that opens /dev/stderr would truncate
 /// its file. One process empties all pipes. It outlives the node, and ends when its last pipe has no writer.
 ///
@@ -21,8 +29,9 @@ class output_copier {
   /// `program` calls `copy_output` if it is started under `output_copier_name`.
   explicit output_copier(std::string program) : program_{std::move(program)} {}
 
-  /// Returns the writing end of a pipe whose content goes to `file`. Returns `file` itself if no copier can be started.
-  [[nodiscard]] file_descriptor pipe_to(file_descriptor file);
+  /// Returns the writing end of a pipe whose content goes to `file`, and to the journal. Returns `file` itself if no
+  /// copier can be started.
+  [[nodiscard]] file_descriptor pipe_to(file_descriptor file, const journal_request& journal);
   /// Returns when the files have what was written to the pipes before this call.
   void flush();
 

@@ -12,7 +12,9 @@
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/processes/job_queues.hpp"
 #include "muster/grid/node/processes/node_directory.hpp"
+#include "muster/grid/node/processes/output_journal.hpp"
 #include "muster/grid/node/processes/output_limiter.hpp"
+#include "muster/grid/node/processes/output_sweeper.hpp"
 #include "muster/grid/node/processes/process_mark.hpp"
 #include "muster/grid/node/processes/process_records.hpp"
 #include "muster/grid/node/processes/process_table.hpp"
@@ -45,7 +47,8 @@ tl::unexpected<error> property_error(std::string_view property, const std::files
 }
 
 std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
-  const auto name = descriptor::properties_of(plan)("Ice.StdErr");
+  auto name = journal_path_of(plan);
+  if (name.empty()) name = descriptor::properties_of(plan)("Ice.StdErr");
   std::error_code missing;
   const auto size = name.empty() ? 0 : file_size(std::filesystem::path{plan.working_directory} / name, missing);
   return missing ? 0 : size;
@@ -72,7 +75,7 @@ class server_host::parts {
         output_dir_{output},
         allows_root_{settings.allows_root},
         handlers_{std::move(handlers)},
-        launcher_{output, settings.copier_program} {}
+        launcher_{{output, settings.output_bytes_max, settings.copier_program, settings.environment_folder}} {}
   ~parts() { stop(); }
 
   const std::filesystem::path& data_directory() const { return node_.path; }
@@ -81,10 +84,13 @@ class server_host::parts {
   [[nodiscard]] const node_directory& files() const { return node_; }
   [[nodiscard]] process_tools tools() { return {launcher_, processes_.reaper(), allows_root_}; }
 
-  result<void> start(std::uint64_t output_bytes_max) {
-    if (output_bytes_max != 0 && !output_dir_.empty()) {
-      limiter_.emplace(output_dir_, node_.servers, output_bytes_max, handlers_.output_lost);
+  [[nodiscard]] const start_records& starts() const { return starts_; }
+
+  result<void> start(const options& settings) {
+    if (settings.output_bytes_max != 0 && !output_dir_.empty()) {
+      limiter_.emplace(output_dir_, node_.servers, settings.output_bytes_max, handlers_.output_lost);
     }
+    if (settings.output_kept_time.count() != 0) sweeper_.emplace(output_dir_, node_.servers, settings.output_kept_time);
     if (auto started = jobs_.start(); !started) return started;
     auto watching = processes_.start([this](const std::string& server, process_table::time_point time) {
       jobs_.post(server, process_lane, [this, id = server, time] { handle_end(id, time); });
@@ -99,6 +105,7 @@ class server_host::parts {
     files_.cancel_emptying();
     processes_.stop();
     jobs_.stop();
+    sweeper_.reset();
   }
 
   void perform(grid_node::host_action action) {
@@ -214,6 +221,7 @@ class server_host::parts {
   }
 
   result<void> run(const std::string& server, const grid_node::erase_data& action) {
+    if (sweeper_) sweeper_->note_removal(server);
     if (auto erased = files_.erase(server, action.service); !erased) return erased;
     empty_trash();
     if (!action.service.empty()) return {};
@@ -343,6 +351,7 @@ class server_host::parts {
   start_records starts_{node_.starts};
   server_files files_{node_};
   std::optional<output_limiter> limiter_;
+  std::optional<output_sweeper> sweeper_;
   std::vector<grid_node::found_server> found_servers_;
   process_table processes_;
   job_queues jobs_;
@@ -359,7 +368,7 @@ result<std::unique_ptr<server_host>> server_host::open(const options& settings, 
     output = logs->path();
   }
   auto state = std::make_unique<parts>(*std::move(node), output, settings, std::move(handlers));
-  if (auto started = state->start(settings.output_bytes_max); !started) return fail(started.error());
+  if (auto started = state->start(settings); !started) return fail(started.error());
   return std::unique_ptr<server_host>{new server_host{std::move(state)}};
 }
 
@@ -370,6 +379,9 @@ const std::filesystem::path& server_host::data_directory() const { return parts_
 const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
 const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
 const node_directory& server_host::files() const { return parts_->files(); }
+grid_node::start_facts server_host::last_start_of(const std::string& server) const {
+  return parts_->starts().last_of(server);
+}
 process_tools server_host::tools() { return parts_->tools(); }
 
 void server_host::store(grid_node::adoption_record record) { parts_->store(std::move(record)); }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -13,16 +14,18 @@
 namespace muster::os {
 
 /// Performs the actions that a node daemon requests, such as installing or starting a server. The host owns the node's
-/// data directory and the processes of its servers. An idle host has two threads, and a third if it limits output. Any
+/// data directory and the processes of its servers. An idle host has two threads, and two more if it limits output. Any
 /// thread may call the host.
 class server_host {
  public:
   struct options {
-    std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
-    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; optional; made if its parent exists
-    bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
-    std::uint64_t output_bytes_max{0};         ///< for each file in `output_directory`; 0: no limit
-    std::string copier_program{};              ///< see `output_copier`; empty: there is none
+    std::filesystem::path data_directory{};      ///< IceGrid.Node.Data; made if its parent exists
+    std::filesystem::path output_directory{};    ///< IceGrid.Node.Output; optional; made if its parent exists
+    bool allows_root{false};                     ///< IceGrid.Node.AllowRunningServersAsRoot
+    std::uint64_t output_bytes_max{0};           ///< for each file in `output_directory`; 0: no limit
+    std::string copier_program{};                ///< see `output_copier`; empty: there is none
+    std::filesystem::path environment_folder{};  ///< see `read_environment_file`
+    std::chrono::seconds output_kept_time{};     ///< see `output_sweeper`; 0: for ever
   };
 
   /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
@@ -56,6 +59,8 @@ class server_host {
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
   /// For what the node has stored about itself.
   [[nodiscard]] const node_directory& files() const;
+
+  [[nodiscard]] grid_node::start_facts last_start_of(const std::string& server) const;
 
   /// They stay usable until the host is destroyed.
   [[nodiscard]] process_tools tools();

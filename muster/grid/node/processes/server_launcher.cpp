@@ -11,7 +11,9 @@
 
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/processes/environment_file.hpp"
 #include "muster/grid/node/processes/file_user_guard.hpp"
+#include "muster/grid/node/processes/output_journal.hpp"
 
 namespace muster::os {
 namespace {
@@ -29,8 +31,7 @@ file_descriptor without_input(int stream) {
 
 }  // namespace
 
-server_launcher::server_launcher(std::string output_directory, std::string copier_program)
-    : output_directory_{std::move(output_directory)}, copier_{std::move(copier_program)} {
+server_launcher::server_launcher(options settings) : settings_{std::move(settings)} {
   // The node raises its own limit of open files. Its servers get the original limit, because select(2) fails with high
   // file descriptor numbers.
   ::getrlimit(RLIMIT_NOFILE, &server_file_limit_);
@@ -52,13 +53,13 @@ result<void> server_launcher::check_open_file_limit(std::size_t running_servers)
 
 result<file_descriptor> server_launcher::open_output(const descriptor::server_plan& plan, std::string_view property,
                                                      const std::optional<account>& user) const {
-  if (output_directory_.empty() || plan.communicators.empty()) return file_descriptor{};
+  if (settings_.output_directory.empty() || plan.communicators.empty()) return file_descriptor{};
   const std::string_view path = grid_node::property_value(plan.communicators.front(), property);
   const std::string name = plan.id + (path.ends_with(".err") ? ".err" : ".out");
-  if (path != fmt::format("{}/{}", output_directory_, name)) return file_descriptor{};
+  if (path != fmt::format("{}/{}", settings_.output_directory, name)) return file_descriptor{};
 
   // An operator may have moved the directory away since a server was last started.
-  const auto logs = directory::open_or_make(output_directory_);
+  const auto logs = directory::open_or_make(settings_.output_directory);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
   // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself. A
@@ -83,6 +84,8 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
 result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                 const std::string& configuration, std::uint64_t mark) const {
   if (plan.executable.empty()) return fail(errc::invalid_argument, "the descriptor names no executable");
+  const auto from_file = read_environment_file(plan, user, settings_.environment_folder);
+  if (!from_file) return fail(from_file.error());
   auto output = open_output(plan, "Ice.StdOut", user);
   if (!output) return fail(output.error());
   auto errors = open_output(plan, "Ice.StdErr", user);
@@ -98,12 +101,17 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     // Two pipes into one file would lose the order of the lines.
     const auto value_of = descriptor::properties_of(plan);
     const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");
-    *output = copier_.pipe_to(std::move(*output));
-    *errors = shares_file ? copy_of(*output) : copier_.pipe_to(std::move(*errors));
+    // Only a path that `open_output` has accepted lies in the output directory.
+    journal_request journal{*output ? journal_path_of(plan).string() : "", settings_.output_bytes_max};
+    *output = copier_.pipe_to(std::move(*output), journal);
+    journal.is_error_output = true;
+    *errors = shares_file ? copy_of(*output) : copier_.pipe_to(std::move(*errors), journal);
   }
-  const environment variables = uses_ice ? environment_.without_tokens().with_changes(plan.environment)
-                                         : environment_of_program(user, plan.working_directory)
-                                               .with_changes(plan.environment, environment::values::literal);
+  using enum environment::values;
+  const auto inherited =
+      uses_ice ? environment_.without_tokens() : environment_of_program(user, plan.working_directory);
+  const auto variables =
+      inherited.with_changes(*from_file, literal).with_changes(plan.environment, uses_ice ? expanded : literal);
   return spawn({
       .paths = variables.paths_for(plan.executable),
       .arguments = std::move(arguments),
@@ -141,8 +149,11 @@ result<spawned_process> server_launcher::launch_command(const std::vector<std::s
 
 result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
                                           const std::optional<account>& user) const {
+  const auto from_file = read_environment_file(plan, user, settings_.environment_folder);
+  if (!from_file) return fail(from_file.error());
+  using enum environment::values;
   const auto paths =
-      environment_.with_changes(plan.environment, environment::values::literal).paths_for(plan.executable);
+      environment_.with_changes(*from_file, literal).with_changes(plan.environment, literal).paths_for(plan.executable);
   const auto as_user = user ? fmt::format(" as the user '{}'", user->name) : "";
   std::optional<file_user_guard> guard;
   if (user) guard.emplace(*user);

@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 
 #include <cstddef>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,9 +20,15 @@ namespace muster::os {
 /// files. Any thread may call the launcher.
 class server_launcher {
  public:
+  struct options {
+    std::string output_directory{};  ///< absolute or empty
+    std::uint64_t output_bytes_max{0};
+    std::string copier_program{};                ///< without one, all servers write to their files themselves
+    std::filesystem::path environment_folder{};  ///< see `read_environment_file`
+  };
+
   /// Prepares this process for having many children: raises its limit of open files.
-  /// `output_directory` is absolute or empty. Without a `copier_program`, all servers write to their files themselves.
-  explicit server_launcher(std::string output_directory, std::string copier_program = {});
+  explicit server_launcher(options settings);
 
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
@@ -33,7 +40,7 @@ class server_launcher {
   [[nodiscard]] result<spawned_process> launch_command(const std::vector<std::string>& command,
                                                        const std::optional<account>& user,
                                                        file_descriptor output) const;
-  /// Fails if the user finds no such program or working directory. It starts nothing.
+  /// Fails if the user finds no such program, working directory or file of variables. It starts nothing.
   [[nodiscard]] result<void> check_paths(const descriptor::server_plan& plan, const std::optional<account>& user) const;
   /// Returns when the files have what the programs have written so far.
   void flush_output() const { copier_.flush(); }
@@ -50,9 +57,9 @@ class server_launcher {
   [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
                                                     const std::optional<account>& user) const;
 
-  const std::string output_directory_;
+  const options settings_;
   const environment environment_{environment::inherited()};
-  mutable output_copier copier_;
+  mutable output_copier copier_{settings_.copier_program};
   rlimit server_file_limit_{};
   rlim_t node_file_limit_{};
 };

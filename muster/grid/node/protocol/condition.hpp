@@ -16,7 +16,7 @@ enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
 struct server_failure {
   std::int64_t time_ms{0};  ///< 0: there has been none
   std::string cause{};
-  std::string output{};  ///< the last lines of the server's error output, if that is a file
+  std::string output{};  ///< the last lines of the server's journal or error output, if that is a file
 
   friend bool operator==(const server_failure&, const server_failure&) = default;
 };

@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -37,6 +38,12 @@ struct facet_reply {
 };
 
 enum class file_kind : std::uint8_t { standard_output, standard_error, log };
+
+/// Besides the logs of its descriptor, a server has these two. A node before 0.5.0 refuses them like any unknown log.
+/// The first is the `output_journal` of a program without Ice. The second has the last lines of the server's last
+/// process, and one read returns them.
+inline constexpr std::string_view journal_log = "output";
+inline constexpr std::string_view last_lines_log = "last-lines";
 
 /// How far a file has been read. The requester keeps this position, so the process that reads the file has no state to
 /// clean up.

@@ -42,6 +42,7 @@ inline constexpr std::uint32_t version_with_warnings = 6;
 /// From this version on, a node tells each replica of its `missing_changes`.
 inline constexpr std::uint32_t version_with_missing_changes = 7;
 inline constexpr std::uint32_t version_with_revocations = 7;
+inline constexpr std::uint32_t version_with_environment_files = 7;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.

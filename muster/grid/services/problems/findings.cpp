@@ -7,6 +7,7 @@
 
 #include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/services/edits.hpp"
 
 namespace muster::problems {
@@ -56,11 +57,7 @@ void add_warnings(findings& out, std::string_view daemon, const node_protocol::d
 }
 
 std::string cause_with_output(const node_protocol::server_failure& failure) {
-  std::string lines;
-  for (const char c : trim_back(failure.output, "\r\n")) {
-    if (c != '\r') lines += c == '\n' ? " | " : std::string(1, c);
-  }
-  return lines.empty() ? failure.cause : fmt::format("{}{}{}", failure.cause, output_lead, lines);
+  return with_output(failure.cause, failure.output);
 }
 
 }  // namespace
@@ -80,7 +77,7 @@ findings examine_replica(const replica_view& replica) {
   }
   if (replica.ignores_revocations) {
     add(kind::revocation_missing, "is too old to refuse revoked certificates; upgrade it");
-}
+  }
   if (replica.pauses_removal) {
     add(kind::removal_paused,
         "removes no critical instance for now, because most have fallen silent at once; check the network");
@@ -148,6 +145,19 @@ std::optional<finding> examine_address(const catalog::host& host) {
   return std::nullopt;
 }
 
+std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
+                                            const deployment::grid_state& grid) {
+  const auto* node = grid.nodes.find(name);
+  if (node == nullptr || node->protocol_version >= node_protocol::version_with_environment_files) return std::nullopt;
+  for (const auto& server : stored.servers()) {
+    if (server.entry.node != name || !descriptor::has_environment_file(server.entry)) continue;
+    return finding{kind::installation_failed,
+                   fmt::format("node '{}' is too old for the file of variables of server '{}'; upgrade it", name,
+                               server.entry.id)};
+  }
+  return std::nullopt;
+}
+
 findings examine_server(const deployment::reported_server& server) {
   const auto& condition = server.status.condition;
   findings out;
@@ -204,6 +214,14 @@ findings examine_service(const services::service& service) {
   const auto& example = service.instances.begin()->value;
   return {{kind::service_unavailable, fmt::format("service '{}' has no passing instance ('{}': {})", service.name,
                                                   example.id(), example.verdict.reason)}};
+}
+
+std::string with_output(const std::string& message, std::string_view output) {
+  std::string lines;
+  for (const char c : trim(output, "\r\n")) {
+    if (c != '\r') lines += c == '\n' ? " | " : std::string(1, c);
+  }
+  return lines.empty() ? message : fmt::format("{}{}{}", message, output_lead, lines);
 }
 
 std::string_view without_secrets(std::string_view message) {

@@ -49,4 +49,11 @@ struct replica_view {
 /// A failure's message without a server's error output, and without a cause that may quote a descriptor's values.
 [[nodiscard]] std::string_view without_secrets(std::string_view message);
 
+/// Finds a server that the node does not get, because it is too old for it.
+[[nodiscard]] std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
+                                                          const deployment::grid_state& grid);
+
+/// Appends a server's last lines to a message, in the form that `without_secrets` removes.
+[[nodiscard]] std::string with_output(const std::string& message, std::string_view output);
+
 }  // namespace muster::problems

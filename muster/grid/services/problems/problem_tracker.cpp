@@ -76,6 +76,7 @@ bool problem_tracker::is_unmoved(const std::string& node) const {
 findings problem_tracker::examine_node_here(const std::string& name) const {
   const bool is_lost = state_.lost_agents.get(name) != nullptr;
   auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmoved(name), is_lost, state_.grid);
+  if (auto old = examine_node_version(name, state_.stored, state_.grid)) found.push_back(*std::move(old));
   const auto* host = state_.services.find_host(name);
   if (auto lost = host != nullptr ? examine_address(*host) : std::nullopt) found.push_back(*std::move(lost));
   return found;

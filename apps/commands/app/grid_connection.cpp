@@ -1,0 +1,26 @@
+#include "apps/commands/app/grid_connection.hpp"
+
+#include "muster/base/base64.hpp"
+
+namespace muster::apps::app {
+
+operate::pairs rollout_parameters(const config::app_command_line& line) {
+  operate::pairs out;
+  if (!line.delay.empty()) out.emplace_back("delay", line.delay);
+  if (!line.stable_time.empty()) out.emplace_back("stable", line.stable_time);
+  if (line.allows_down_nodes) out.emplace_back("allow-down", "true");
+  if (line.is_forced) out.emplace_back("force", "true");
+  return out;
+}
+
+result<void> grid_connection::send_by_route(const catalog::change& change, const config::app_command_line& line) const {
+  auto parameters = rollout_parameters(line);
+  if (line.restarts || line.refuses_restarts) parameters.emplace_back("restart", line.restarts ? "true" : "false");
+  if (line.waits || line.rolls) parameters.emplace_back("wait", "true");
+  if (line.rolls) parameters.emplace_back("rolling", "true");
+  return operate::call_route(std::bind_front(&grid_connection::call, this), "POST", {"changes"}, parameters,
+                             bytes_to_base64(catalog::encode(change)))
+      .map([](const auto&) {});
+}
+
+}  // namespace muster::apps::app

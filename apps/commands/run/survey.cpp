@@ -1,0 +1,137 @@
+#include "apps/commands/run/survey.hpp"
+
+#include <algorithm>
+
+#include "muster/base/ascii.hpp"
+#include "muster/grid/registry/release.hpp"
+
+namespace muster::apps {
+namespace {
+
+using operate::field;
+
+std::string obstacle_of(const boost::json::value& node) {
+  if (const auto state = field(node, "state"); state != "up") return "is " + state;
+  const auto runs_programs = field(node, "runs_programs");
+  if (runs_programs.empty()) return "or the replica is too old; upgrade both";
+  return runs_programs == "true"
+             ? ""
+             : "runs no programs; start its agent with --run-programs, and a certificate that allows them";
+}
+
+result<bool> is_deployed(const operate::api_client& grid, const std::string& name) {
+  const auto applications = grid.call("GET", {"applications"});
+  if (!applications) return fail(applications.error());
+  std::string namesake;
+  for (const auto& application : applications->as_array()) {
+    const auto other = field(application, "name");
+    if (namesake != name && in_lower_case(other) == in_lower_case(name)) namesake = other;
+  }
+  if (namesake.empty() || namesake == name) return !namesake.empty();
+  return fail(errc::already_exists, "there is an application '{}', and DNS ignores upper and lower case", namesake);
+}
+
+result<void> read_deployed(const operate::api_client& grid, const std::string& name, grid_survey& found) {
+  const auto application = grid.call("GET", {"applications", name});
+  if (!application) return fail(application.error());
+  const auto* descriptor = application->as_object().if_contains("descriptor");
+  if (descriptor != nullptr) found.deployed = read_program_application(name, *descriptor);
+  if (!found.deployed) {
+    return fail(errc::already_exists,
+                "application '{}' was not made by `muster run`; choose another name, or change it with `muster app`",
+                name);
+  }
+  found.tag = field(*application, "tag");
+  auto tally = count_copies(grid, *found.deployed).value_or(copies_tally{});
+  found.serving = std::move(tally.passing);
+  found.serving.merge(tally.asleep);
+  return {};
+}
+
+/// The request may pass through any of the replicas that serve.
+bool takes_tags(const operate::api_client& grid) {
+  const auto replicas = grid.call("GET", {"replicas"});
+  return replicas && std::ranges::all_of(replicas->as_array(), [](const boost::json::value& replica) {
+           return registry::is_at_least(field(replica, "version"), registry::release_with_versions);
+         });
+}
+
+/// A master of 0.5 refuses this too, but an older one would not.
+result<void> check_environment_file(const program_application& wanted, const std::vector<known_node>& nodes) {
+  if (!wanted.program.has_environment_file()) return {};
+  for (const auto& node : nodes) {
+    if (node.version.empty() || registry::is_at_least(node.version, registry::release_with_environment_files)) continue;
+    if (std::ranges::count(wanted.copies, node.name, &placed_copies::value_type::second) == 0) continue;
+    return fail(errc::incompatible, "node '{}' is too old for --env-file; upgrade it, or leave it out with --on",
+                node.name);
+  }
+  return {};
+}
+
+}  // namespace
+
+result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name) {
+  const auto nodes = grid.call("GET", {"nodes"});
+  const auto exists = nodes ? is_deployed(grid, name) : fail(nodes.error());
+  if (!exists) return fail(exists.error());
+  grid_survey found{.tag = "none"};
+  for (const auto& node : nodes->as_array()) {
+    found.nodes.push_back({field(node, "name"), obstacle_of(node), node.at("servers").to_number<std::uint64_t>(),
+                           field(node, "version"), /*is_away=*/field(node, "state") != "up"});
+  }
+  if (const auto read = *exists ? read_deployed(grid, name, found) : result<void>{}; !read) return fail(read.error());
+  if (!takes_tags(grid)) found.tag.clear();
+  return found;
+}
+
+result<program_application> plan_application(config::deploy_program command, const program_template& program,
+                                             const grid_survey& found) {
+  const auto before = found.deployed.value_or(program_application{command.name});
+  auto out = before;
+  if (!program.exe.empty()) out.program = program;
+  if (out.program.exe.empty()) {
+    return fail(errc::invalid_argument, "there is no service '{}' yet, so the program must follow `--`", command.name);
+  }
+  if (program.exe.empty() && command.nodes.empty()) command.nodes = before.allowed_nodes;
+  out.allowed_nodes = command.nodes;
+  auto last_copies = before.copies;
+  if (last_copies.empty()) {
+    for (const auto& node : before.former_nodes) last_copies.emplace(static_cast<int>(last_copies.size()) + 1, node);
+  }
+  out.former_nodes.clear();
+  if (command.copies == 0) {
+    for (const auto& [number, node] : last_copies) out.former_nodes.push_back(node);
+  }
+  auto placed = place_copies(command, out.program.has_fixed_port(), found.nodes, last_copies, found.serving);
+  if (!placed) return fail(placed.error());
+  out.copies = *std::move(placed);
+  const bool moves_copy = std::ranges::any_of(before.copies, [&](const auto& copy) {
+    return out.copies.contains(copy.first) && out.copies.at(copy.first) != copy.second;
+  });
+  const bool replaces_copies = !before.copies.empty() && (out.program != before.program || moves_copy);
+  // A rollout starts the servers that it adds, and only then withdraws and stops those that it removes.
+  if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
+  return check_environment_file(out, found.nodes).map([&] { return out; });
+}
+
+result<copies_tally> count_copies(const operate::api_client& grid, const program_application& application) {
+  const auto service = grid.call("GET", {"services", application.name});
+  if (!service) return fail(service.error());
+  const auto& instances = service->at("instances").as_array();
+  copies_tally tally;
+  for (const auto& [number, node] : application.copies) {
+    const auto id = application.server_of(number);
+    const auto* one = std::ranges::find(instances, id, [](const auto& entry) { return field(entry, "server"); });
+    if (one != instances.end() && field(*one, "health") == "passing") {
+      tally.passing.insert(number);
+    } else if (one != instances.end() && field(*one, "idle") == "true" && field(*one, "starting") == "false") {
+      tally.asleep.insert(number);
+    } else {
+      tally.troubles[number] =
+          fmt::format("'{}' does not pass: {}", id, one != instances.end() ? field(*one, "reason") : "it is missing");
+    }
+  }
+  return tally;
+}
+
+}  // namespace muster::apps

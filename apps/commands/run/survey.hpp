@@ -1,0 +1,37 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/run/program_descriptor.hpp"
+
+namespace muster::apps {
+
+/// What `muster run` has found in the grid before it changes anything.
+struct grid_survey {
+  std::vector<known_node> nodes{};
+  std::optional<program_application> deployed{};
+  std::set<int> serving{};  ///< the numbers of the deployed copies that pass, or sleep
+  /// For the parameter `if-tag`. Empty if a replica is too old for that.
+  std::string tag{};
+};
+
+[[nodiscard]] result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name);
+
+/// What the application should be. `program` is empty if the command changes only the number of copies.
+[[nodiscard]] result<program_application> plan_application(config::deploy_program command,
+                                                           const program_template& program, const grid_survey& found);
+
+struct copies_tally {
+  std::set<int> passing{};
+  std::set<int> asleep{};
+  std::map<int, std::string> troubles{};  ///< of each other copy
+};
+
+[[nodiscard]] result<copies_tally> count_copies(const operate::api_client& grid,
+                                                const program_application& application);
+
+}  // namespace muster::apps

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string_view>
+
+#include "muster/grid/catalog/descriptor/slice_types.hpp"
+
+/// An application of `muster run` has one template for its program. Its nodes hold the *copies*, which are plain
+/// instances of that template, and its variables say where further copies may go.
+namespace muster::descriptor {
+
+/// The description that marks such an application.
+inline constexpr std::string_view run_description =
+    "Made by muster run. Without this description, that leaves it alone.";
+
+/// Whether the application is of `muster run`, and its nodes hold nothing but copies.
+[[nodiscard]] bool has_copies(const IceGrid::ApplicationDescriptor& application);
+
+/// `version` with the copies of `current`, if both have copies. Otherwise `version` as it is.
+[[nodiscard]] IceGrid::ApplicationDescriptor with_copies_of(const IceGrid::ApplicationDescriptor& current,
+                                                            IceGrid::ApplicationDescriptor version);
+
+}  // namespace muster::descriptor

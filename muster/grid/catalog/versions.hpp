@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/catalog/application.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/row.hpp"
+
+/// The versions of an application. Each change of its descriptor makes one, unless only the copies of `muster run`
+/// change. See docs/internals/adr/0042-a-change-keeps-the-version-that-it-replaces.md.
+namespace muster::catalog {
+
+/// With the current one. Every replica applies these limits by itself, so they are part of the format.
+inline constexpr std::size_t versions_max = 10;
+/// Of an application's former descriptors together, as they are encoded.
+inline constexpr std::size_t former_descriptor_bytes_max = std::size_t{4} << 20U;
+
+/// A version that another one has replaced.
+struct former_version {
+  std::uint64_t row_key{0};
+  std::uint64_t application_key{0};
+  std::uint64_t number{0};
+  edit_stamp deployed{};
+  edit_stamp replaced{};  ///< the deployment of the next version
+  /// Empty if it is too large to keep, and for version 0, which only records who has deployed version 1.
+  bytes descriptor{};
+};
+
+struct version {
+  std::uint64_t number{0};
+  edit_stamp deployed{};
+};
+
+/// The history after `change`, which has this serial number, has replaced the descriptor of `before`.
+[[nodiscard]] version_history history_after(const application& before, const sync_application& change,
+                                            std::uint64_t serial);
+/// Appends the rows that turn the stored history `before` into `after`.
+void append_history_rows(const version_history& before, const version_history& after, std::vector<row>& rows);
+
+/// The versions whose descriptors are kept, the oldest first. The last one is the current one.
+[[nodiscard]] std::vector<version> versions_of(const application& stored);
+/// Fails with `not_found` unless `versions_of` has the number.
+[[nodiscard]] result<IceGrid::ApplicationDescriptor> descriptor_of(const application& stored, std::uint64_t number);
+
+[[nodiscard]] row row_of(const former_version& record);
+/// Fails with `corrupt` or `incompatible`.
+[[nodiscard]] result<former_version> read_version_row(std::uint64_t key, byte_view value);
+
+}  // namespace muster::catalog

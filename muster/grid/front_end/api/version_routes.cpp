@@ -1,0 +1,124 @@
+// The routes that list an application's versions, and deploy an earlier one.
+
+#include <set>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/config/number_text.hpp"
+#include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/versions.hpp"
+#include "muster/grid/front_end/api/application_change.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/front_end/api/call.hpp"
+
+namespace muster::api {
+namespace {
+
+/// The program and its arguments, if `muster run` has made this version.
+json::value command_of(const result<IceGrid::ApplicationDescriptor>& version) {
+  if (!version || !descriptor::has_copies(*version) || version->serverTemplates.size() != 1) return nullptr;
+  const auto& definition = version->serverTemplates.begin()->second.descriptor;
+  const auto* server = dynamic_cast<const IceGrid::ServerDescriptor*>(definition.get());
+  if (server == nullptr) return nullptr;
+  auto words = server->options;
+  words.insert(words.begin(), server->exe);
+  return texts_json(words);
+}
+
+/// The servers and IceBox services, each of which has a folder for its data.
+std::set<std::string> owners_of_data(const descriptor::contents& contents) {
+  std::set<std::string> out;
+  for (const auto& entry : contents.servers) {
+    out.insert(fmt::format("server '{}'", entry.id));
+    const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
+    if (box == nullptr) continue;
+    for (const auto& service : box->services) {
+      if (service.descriptor) out.insert(fmt::format("service '{}' of '{}'", service.descriptor->name, entry.id));
+    }
+  }
+  return out;
+}
+
+struct rollback {
+  const catalog::application* stored;
+  std::uint64_t version;
+  IceGrid::ApplicationDescriptor wanted;
+  descriptor::contents expanded{descriptor::expand_application(wanted)};
+
+  [[nodiscard]] std::vector<std::string> deleted_data() const {
+    std::vector<std::string> out;
+    std::ranges::set_difference(owners_of_data(*stored->owned), owners_of_data(expanded), std::back_inserter(out));
+    return out;
+  }
+
+  [[nodiscard]] json::object summary() const {
+    auto out = summarise_change(stored, wanted, expanded);
+    out["version"] = version;
+    out["tag"] = registry::tag_of(stored);
+    out["deletes_data_of"] = texts_json(deleted_data());
+    return out;
+  }
+};
+
+result<std::uint64_t> chosen_version(const call& asked, const catalog::application& stored) {
+  if (asked.target.parameters.contains("version")) {
+    const auto number = config::parse_integer(asked.parameter("version"));
+    if (number && *number > 0) return static_cast<std::uint64_t>(*number);
+    return fail(errc::invalid_argument, "a version is a number, as `muster app history` shows it");
+  }
+  const auto versions = catalog::versions_of(stored);
+  if (versions.size() > 1) return versions[versions.size() - 2].number;
+  return fail(errc::not_found, "the grid keeps no earlier version of application '{}'", stored.id());
+}
+
+result<rollback> plan_rollback(const call& asked) {
+  const auto stored = application_of(asked);
+  const auto number = stored ? chosen_version(asked, **stored) : fail(stored.error());
+  auto earlier = number ? catalog::descriptor_of(**stored, *number) : fail(number.error());
+  if (!earlier) return fail(earlier.error());
+  return rollback{*stored, *number, descriptor::with_copies_of((*stored)->info->descriptor, *std::move(earlier))};
+}
+
+}  // namespace
+
+void list_versions(const call& asked) {
+  const auto stored = application_of(asked);
+  if (!stored) return asked.refuse(stored.error());
+  const auto versions = catalog::versions_of(**stored);
+  json::array out;
+  for (const auto& [number, deployed] : versions) {
+    out.emplace_back(
+        json::object{{"version", number},
+                     {"deployed", to_time_text(deployed.time_ms)},
+                     {"deployed_by", text(deployed.user)},
+                     {"current", number == versions.back().number},
+                     {"command", asked.sees_secrets ? command_of(catalog::descriptor_of(**stored, number)) : nullptr}});
+  }
+  asked.answer(std::move(out));
+}
+
+void describe_rollback(const call& asked) {
+  const auto planned = plan_rollback(asked);
+  if (!planned) return asked.refuse(planned.error());
+  auto out = planned->summary();
+  out["changes"] = changed_values(planned->stored, &planned->wanted);
+  asked.answer(std::move(out));
+}
+
+void roll_back(const call& asked) {
+  const auto is_forced = asked.flag("force");
+  auto policy = is_forced ? rolling_policy_of(asked) : fail(is_forced.error());
+  const auto planned = policy ? plan_rollback(asked) : fail(policy.error());
+  if (!planned) return asked.refuse(planned.error());
+  if (const auto lost = planned->deleted_data(); !lost.empty() && !*is_forced) {
+    return asked.refuse({errc::conflict, fmt::format("going back to version {} deletes the data of {}; add --force",
+                                                     planned->version, registry::join_truncated(lost, ", "))});
+  }
+  if (!policy->expected_tag) policy->expected_tag = registry::tag_of(planned->stored);
+  asked.replica.administration->sync_application(
+      asked.caller, planned->wanted, *policy, [asked, summary = planned->summary()](const auto& outcome) {
+        outcome ? asked.answer(summary) : asked.refuse(outcome.error().cause);
+      });
+}
+
+}  // namespace muster::api

@@ -1,0 +1,101 @@
+#include "muster/grid/node/environment_text.hpp"
+
+#include <algorithm>
+
+#include "muster/base/trim.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+constexpr std::string_view blanks = " \t";
+
+std::string with_line_feeds(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text.substr(i, 2) != "\r\n") out += text[i] == '\r' ? '\n' : text[i];
+  }
+  return out;
+}
+
+char take_character(std::string_view& rest) {
+  const char first = rest.front();
+  rest.remove_prefix(1);
+  return first;
+}
+
+void skip_blanks(std::string_view& rest) { rest.remove_prefix(std::min(rest.find_first_not_of(blanks), rest.size())); }
+
+/// `rest` begins with the opening quote. Returns false if there is no closing one.
+bool take_quoted(std::string_view& rest, std::string& value) {
+  const char quote = take_character(rest);
+  while (!rest.empty()) {
+    const char next = take_character(rest);
+    if (next == quote) return true;
+    const bool escapes = quote == '"' && next == '\\' && rest.find_first_of("\"\\`$\n") == 0;
+    if (!escapes) {
+      value += next;
+    } else if (const char escaped = take_character(rest); escaped != '\n') {
+      value += escaped;
+    }
+  }
+  return false;
+}
+
+/// Takes the rest of the line. Quotes and `#` are ordinary characters there, and blanks at its end do not count.
+void take_unquoted(std::string_view& rest, std::string& value) {
+  std::size_t kept = value.size();
+  while (!rest.empty() && !rest.starts_with('\n')) {
+    const char next = take_character(rest);
+    if (next != '\\') {
+      value += next;
+    } else if (const char escaped = rest.empty() ? '\n' : take_character(rest); escaped != '\n') {
+      value += escaped;
+    }
+    if (blanks.find(next) == std::string_view::npos) kept = value.size();
+  }
+  value.resize(kept);
+}
+
+/// Empty if the text before the `=` is no name.
+std::string_view name_in(std::string_view key) {
+  constexpr std::string_view export_word = "export";
+  key = trim(key, blanks);
+  if (key.substr(0, key.find_first_of(blanks)) == export_word && key != export_word) {
+    key = trim(key.substr(export_word.size()), blanks);
+  }
+  return key.find_first_of(blanks) == std::string_view::npos ? key : "";
+}
+
+}  // namespace
+
+result<std::vector<std::string>> parse_environment_text(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos) {
+    return fail(errc::invalid_argument, "it contains NUL bytes, so it may be UTF-16: save it as UTF-8");
+  }
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  const auto whole = with_line_feeds(text.substr(text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0));
+  std::vector<std::string> out;
+  for (std::string_view rest = whole; !rest.empty();) {
+    skip_blanks(rest);
+    const auto line = rest.substr(0, rest.find('\n'));
+    const auto equals = line.find('=');
+    if (line.starts_with('#') || line.starts_with(';') || equals == std::string_view::npos) {
+      rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+      continue;
+    }
+    rest.remove_prefix(equals + 1);
+    std::string value;
+    for (skip_blanks(rest); rest.starts_with('"') || rest.starts_with('\''); skip_blanks(rest)) {
+      if (take_quoted(rest, value)) continue;
+      return fail(errc::invalid_argument, "the value in line {} has no closing quote",
+                  1 + std::count(whole.data(), line.data(), '\n'));
+    }
+    take_unquoted(rest, value);
+    if (const auto name = name_in(line.substr(0, equals)); !name.empty()) {
+      out.push_back(fmt::format("{}={}", name, value));
+    }
+  }
+  return out;
+}
+
+}  // namespace muster::grid_node

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <sys/stat.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::os {
+
+/// The file `<server>.lines`, which has both streams of a program in the order in which they were read; see
+/// journal_format.hpp.
+///
+/// This object is the file's only writer. So it can rotate the file by renaming it to `<name>.1`, which loses no line.
+class output_journal {
+ public:
+  /// The file gets the owner and the mode of `model`. `bytes_max` may be 0, for no limit.
+  output_journal(std::filesystem::path path, std::uint64_t bytes_max, const struct stat& model);
+
+  /// Drops what the disk refuses. `stream` is `stdout` or `stderr`.
+  void append(std::string_view stream, std::string_view text, std::int64_t time_ms);
+  [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
+
+ private:
+  struct stream_state {
+    bool is_within_line{false};
+    std::string held{};  ///< the beginning of a character, which must not be parted from its end
+  };
+
+  void open();
+  void rotate();
+  void write(std::string_view text);
+
+  const std::filesystem::path path_;
+  const std::uint64_t bytes_max_;
+  const struct stat model_;
+  file_descriptor file_;
+  std::map<std::string, stream_state> streams_;
+  /// Whose unfinished line ends the file: that of a stream, or with an empty name that of an earlier process.
+  std::optional<std::string> open_line_of_;
+};
+
+/// The journal lies beside the file `<server>.out`. The path is empty if there is no such file, or the server uses Ice.
+[[nodiscard]] std::filesystem::path journal_path_of(const descriptor::server_plan& plan);
+
+}  // namespace muster::os

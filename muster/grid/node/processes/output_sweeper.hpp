@@ -1,0 +1,30 @@
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "muster/grid/node/processes/directory.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::os {
+
+/// Deletes the output files of servers that the node no longer has. It has its own thread, because a disk may hang.
+class output_sweeper {
+ public:
+  /// `servers` has a folder for each server, and outlives this object. A file goes when it has not changed for
+  /// `kept_time`.
+  output_sweeper(std::string output_directory, const directory& servers, std::chrono::seconds kept_time);
+
+  /// Lets the time of the server's files begin now. Call it before its folder goes. Any thread may call it.
+  void note_removal(const std::string& server) const;
+
+ private:
+  void sweep();
+
+  const std::string output_directory_;
+  const directory& servers_;
+  const std::chrono::seconds kept_time_;
+  strand strand_{{.name = "sweeper"}};
+};
+
+}  // namespace muster::os

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/application.hpp"
+
+namespace muster::registry {
+
+/// Whether a change of an application stops servers.
+enum class restarts : std::uint8_t {
+  allowed,  ///< also a server whose properties alone change
+  avoided,  ///< such a server keeps running, and gets the new values
+  refused,  ///< likewise, and a change that would stop a server is refused (restart_check.hpp)
+};
+
+struct update_policy {
+  registry::restarts restarts{restarts::allowed};
+  /// The change fails unless each connected node confirms that all of the application's servers match the descriptor.
+  /// With `restarts::allowed`, that includes the properties with which their processes were started.
+  bool is_reviewed{false};
+  /// An addition or a sync fails unless the affected servers that should run become active and pass their checks.
+  bool waits{false};
+  /// If set, a sync is a `rolling_update` with this delay.
+  std::optional<duration> rolling_delay{};
+  /// A sync fails while this master drives a rollout of the application. Otherwise it ends that rollout.
+  bool spares_rollout{false};
+  /// With `waits`: how long each server must keep passing.
+  duration stable_time{};
+  /// With `waits`: the servers of a node that is down are not tried.
+  bool allows_down_nodes{false};
+  /// If set, the change fails unless the application still has this `tag_of`. It needs `is_reviewed`.
+  std::optional<std::string> expected_tag{};
+
+  /// Fails with `conflict` unless the application is as expected. `stored` is null if there is none.
+  [[nodiscard]] result<void> check_tag(const std::string& name, const catalog::application* stored) const;
+};
+
+/// A text that each change of the application's descriptor replaces. It is "none" for null.
+[[nodiscard]] std::string tag_of(const catalog::application* stored);
+
+}  // namespace muster::registry
