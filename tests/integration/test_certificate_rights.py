@@ -183,7 +183,8 @@ class LoginTest(LocatorTest):
     def test_a_command_sends_its_password_to_no_agents_certificate(self):
         folder = self.folder / "ca-n"
         thief = self.enterContext(communicator(
-            IceSSL__CertFile=folder / "cert.pem", IceSSL__KeyFile=folder / "key.pem", IceSSL__VerifyPeer=0, **self.trust))
+            IceSSL__CertFile=folder / "cert.pem", IceSSL__KeyFile=folder / "key.pem", IceSSL__VerifyPeer=0,
+            **self.trust))
         impostor = Impostor()
 
         def offer(protocol, name, servant):

@@ -111,8 +111,8 @@ class ControlCharacterTest(RunTest):
         self.agent.wait_log("/usr/bin/\\xc2\\x9b")
         checks = self.agent.request("GET", "/v1/agent/checks")[2]
         self.assertEqual(json.loads(checks)["service:w"]["Notes"], text)
-        for output in (checks, failure, self.agent.log(), self.agent.muster("status", "--json"), self.muster("events", "--json"),
-                       self.muster("app", "describe", text, status=1),
+        for output in (checks, failure, self.agent.log(), self.agent.muster("status", "--json"),
+                       self.muster("events", "--json"), self.muster("app", "describe", text, status=1),
                        self.agent.request("GET", "/api/v1/servers/%C2%9B")[2]):
             self.assertNotRegex(output, "[\x7f-\x9f]")
 

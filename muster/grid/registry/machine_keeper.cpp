@@ -49,7 +49,7 @@ void machine_keeper::follow(const published_state& state, instant now) {
 
 void machine_keeper::note_departed_programs(const catalog::state& stored) {
   const auto before = std::exchange(stored_, stored);
-  if (before.applications().size() == 0) return;
+  if (before.applications().empty()) return;
   for (const auto& [node, changes] : deployment::changes_between(before, stored)) {
     auto record = book_.get(node);
     for (const auto& [old_entry, entry] : changes) {

@@ -49,7 +49,7 @@ void watch_passed_server(service& replica, const std::string& server, duration s
     const auto* latest = state->nodes.servers.find(server);
     if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
       return prove(replica, server, /*stable_time=*/{}, answer);
-}
+    }
     strand.post([answer, waited] { answer(waited ? admin_result<void>{} : registry::refuse(waited.error())); });
   };
   replica.nodes().waiters().add([find_failure] { return !find_failure().empty(); }, strand.now() + stable_time,

@@ -27,11 +27,12 @@ trust_keeper::trust_keeper(const trust_ports& outside, ports dependencies)
 
 void trust_keeper::revoke(const requester& caller, const std::string& name, std::optional<std::int64_t> until_ms,
                           revocation_done done) {
+  const auto answer = std::make_shared<revocation_done>(std::move(done));
   const auto posted = ports_.strand.try_post([=, this] {
-    if (const auto revoked = revoke_here(caller, name, until_ms); !revoked) return done(fail(revoked.error()));
-    callers_.push_back({name, ports_.strand.now() + confirmation_wait_max, done});
+    if (const auto revoked = revoke_here(caller, name, until_ms); !revoked) return (*answer)(fail(revoked.error()));
+    callers_.push_back({name, ports_.strand.now() + confirmation_wait_max, std::move(*answer)});
   });
-  if (!posted) done(fail(posted.error()));
+  if (!posted) (*answer)(fail(posted.error()));
 }
 
 result<void> trust_keeper::revoke_here(const requester& caller, const std::string& name,

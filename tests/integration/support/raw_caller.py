@@ -48,7 +48,8 @@ class Caller:
     def greet_as_node(self, name: str) -> bytes:
         """Sends a node's first message. Returns the answer, which is empty if the replica just closes."""
         hello = b"\0\1\1" + bytes(range(16)) + counted(name) + bytes(6) + b"\1\1" + bytes(3)
-        return self._answer_to(self.proxy(Muster.NodeLinkPrx, "MusterNodeLink", self.replica.internal_port), hello, True)
+        link = self.proxy(Muster.NodeLinkPrx, "MusterNodeLink", self.replica.internal_port)
+        return self._answer_to(link, hello, True)
 
     def greet_as_replica(self, name: str) -> bytes:
         """Like `greet_as_node`, with the question of a slave without data that looks for other replicas."""

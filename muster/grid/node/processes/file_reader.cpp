@@ -49,7 +49,7 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
     for (const auto& log : plan.logs) {
       if (full_path(log).lexically_normal() == requested) return full_path(log);
     }
-    if (const auto journal = journal_path_of(plan); request.log == node_protocol::journal_log && !journal.empty()) {
+    if (auto journal = journal_path_of(plan); request.log == node_protocol::journal_log && !journal.empty()) {
       return journal;
     }
     return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
