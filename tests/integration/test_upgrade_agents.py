@@ -265,7 +265,7 @@ class RevocationTest(AgentsTest):
         self.start_pair(RELEASED, MUSTER)
         slave = self.add("b", MUSTER, "--server", self.server).start()
         for agent in (self.server, self.agent, slave):
-            self.assertIn("0.5", agent.muster("nodes", "revoke", "n", token=self.server.token, status=1))
+            self.assertIn("too old", agent.muster("nodes", "revoke", "n", token=self.server.token, status=1))
 
     def test_a_released_certificate_runs_programs_until_it_is_revoked(self):
         self.server = self.add("a", MUSTER, "--server").start()

@@ -19,6 +19,14 @@ bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose u
          (use == ice::admin_client::purpose::for_promoting && !peer.master.empty());
 }
 
+/// A command sends only routes and parameters that its own release knows.
+std::string with_version_hint(const std::string& refusal) {
+  const bool is_not_understood =
+      refusal.starts_with("this replica has no such route") ||
+      (refusal.starts_with("/api/v1/") && refusal.find(" has no parameter ") != refusal.npos);
+  return is_not_understood ? fmt::format("the replica is too old for this command; upgrade it ({})", refusal) : refusal;
+}
+
 }  // namespace
 
 result<json::value> call_route(const route_caller& call, const std::string& method,
@@ -37,7 +45,7 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
   if (damage) return fail(errc::corrupt, "the registry's answer is not JSON");
   if (answer->status != 200) {
     const bool is_unknown = field(body, "code") == to_string(errc::outcome_unknown);
-    return fail(is_unknown ? errc::outcome_unknown : errc::conflict, "{}", field(body, "error"));
+    return fail(is_unknown ? errc::outcome_unknown : errc::conflict, "{}", with_version_hint(field(body, "error")));
   }
   return body;
 }
