@@ -99,10 +99,13 @@ class AgentProcess(Member):
 
     def reload(self):
         """Replaces the program with SIGUSR2, and waits until the new one has joined."""
-        greetings = self.log().count("Muster agent '")
+        def has_greeted_again():
+            # An agent may have joined before it greets, so the old program's greeting can still come after the signal.
+            return "Muster agent '" in self.log()[log_size:].partition("event=reloading")[2]
+        log_size = len(self.log())
         self.write_configuration(self.configuration())
         self.signal(signal.SIGUSR2)
-        self.wait_for(lambda: self.log().count("Muster agent '") > greetings, "has greeted again")
+        self.wait_for(has_greeted_again, "has greeted again")
         return self.wait_joined()
 
     def request(self, method, target, body=None, **headers):
