@@ -20,6 +20,7 @@
 #include <system_error>
 #include <thread>
 #include <utility>
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -153,6 +154,14 @@ memory_use process::memory() const {
 
 std::ptrdiff_t process::thread_count() const {
   return std::distance(std::filesystem::directory_iterator{fmt::format("/proc/{}/task", pid_)}, {});
+}
+
+std::ptrdiff_t process::socket_count() const {
+  const std::filesystem::directory_iterator files{fmt::format("/proc/{}/fd", pid_)};
+  return std::count_if(begin(files), end(files), [](const auto& file) {
+    std::error_code closed_meanwhile;
+    return file.is_socket(closed_meanwhile);
+  });
 }
 
 std::chrono::nanoseconds process::processor_time() const {

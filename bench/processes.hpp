@@ -66,6 +66,7 @@ class process {
 
   [[nodiscard]] memory_use memory() const;
   [[nodiscard]] std::ptrdiff_t thread_count() const;
+  [[nodiscard]] std::ptrdiff_t socket_count() const;
   /// The CPU time that the process has used so far.
   [[nodiscard]] std::chrono::nanoseconds processor_time() const;
 

@@ -11,15 +11,23 @@
 
 -define(SCOPE, bench).
 -define(POLL_MS, 1).
+-define(CONNECT_PAUSE_MS, 200).
 
 -record(state, {actors = {}, follower, samples = []}).
 
 main() ->
     {ok, _} = pg:start(?SCOPE),
-    [true = net_kernel:connect_node(list_to_atom(Other)) || Other <- init:get_plain_arguments()],
+    [connect(list_to_atom(Other)) || Other <- init:get_plain_arguments()],
     Input = open_port({fd, 0, 1}, [{line, 4096}, binary, eof]),
     Follower = spawn_link(fun() -> follow(#{}, #{}, []) end),
     serve(Input, #state{actors = spawn_actors(1), follower = Follower}).
+
+%% The other node may not have started yet.
+connect(Node) ->
+    case net_kernel:connect_node(Node) of
+        true -> ok;
+        false -> timer:sleep(?CONNECT_PAUSE_MS), connect(Node)
+    end.
 
 serve(Input, State) ->
     receive

@@ -49,11 +49,12 @@ pg_environment::pg_environment(work_directory& folder, const std::filesystem::pa
       epmd_port_{free_port()},
       epmd_{{"epmd", "-address", "127.0.0.1", "-port", std::to_string(epmd_port_)}, beam_folder_ / "epmd.log"} {}
 
-std::vector<std::string> pg_environment::command(const std::string& name,
-                                                 const std::vector<std::string>& others) const {
+std::vector<std::string> pg_environment::command(const std::string& name, const std::vector<std::string>& others,
+                                                 const std::vector<std::string>& flags) const {
   // Erlang's log is switched off, because it would mix with the answers on standard output.
   std::vector<std::string> command{"env", fmt::format("ERL_EPMD_PORT={}", epmd_port_), "erl", "-noinput"};
   const auto add = [&](std::initializer_list<std::string> words) { command.insert(command.end(), words); };
+  command.insert(command.end(), flags.begin(), flags.end());
   add({"-name", pg_name(name), "-setcookie", cookie, "-start_epmd", "false"});
   add({"-kernel", "inet_dist_use_interface", "{127,0,0,1}", "-kernel", "logger_level", "none"});
   add({"-pa", beam_folder_.string(), "-s", "pg_peer", "main", "-extra"});
@@ -82,6 +83,25 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
     }
     // An Erlang node connects to the earlier nodes when it starts, so wait for each node before starting the next.
     nodes_.back().ask(fmt::format("members {}", i + 1));
+  }
+  for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
+}
+
+peer_group::peer_group(receptionist_context& env, side contender, std::size_t count, all_at_once) {
+  // Erlang's schedulers would spin on the processors that all nodes share. And `global`, which pg does not need, would
+  // take most of the time until the nodes are connected.
+  const std::vector<std::string> pg_flags{"+sbwt",   "none", "+sbwtdcpu",    "none",
+                                          "+sbwtdio", "none", "-connect_all", "false"};
+  const auto folder = env.folder.make(std::string{to_text(contender)});
+  if (contender == side::pg && !env.pg) env.pg.emplace(env.folder, env.pg_source);
+  std::vector<std::string> others;
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto name = fmt::format("n{}", i);
+    const auto address = contender == side::pg ? name : free_address();
+    const auto command = contender == side::pg ? env.pg->command(name, others, pg_flags)
+                                               : muster_command(env.own_program, name, address, others);
+    nodes_.emplace_back(fmt::format("{} {}", to_text(contender), name), command, folder / (name + ".log"));
+    if (contender == side::pg || others.empty()) others.push_back(address);
   }
   for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
 }

@@ -33,8 +33,9 @@ class pg_environment {
  public:
   pg_environment(work_directory& folder, const std::filesystem::path& source);
 
-  /// The command that starts a node and connects it to the nodes named in `others`.
-  [[nodiscard]] std::vector<std::string> command(const std::string& name, const std::vector<std::string>& others) const;
+  /// The command that starts a node and connects it to the nodes named in `others`. `flags` are Erlang's.
+  [[nodiscard]] std::vector<std::string> command(const std::string& name, const std::vector<std::string>& others,
+                                                 const std::vector<std::string>& flags = {}) const;
 
  private:
   std::filesystem::path beam_folder_;
@@ -62,6 +63,9 @@ class peer_group {
  public:
   peer_group(receptionist_context& env, side contender, std::size_t count = 3,
              const std::vector<std::string>& muster_options = {});
+  struct all_at_once {};
+  /// For a large cluster, whose nodes are numbered. Muster's only seed is the first node.
+  peer_group(receptionist_context& env, side contender, std::size_t count, all_at_once);
 
   [[nodiscard]] peer_process& operator[](std::size_t number) { return nodes_[number]; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
