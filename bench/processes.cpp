@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -20,7 +21,6 @@
 #include <system_error>
 #include <thread>
 #include <utility>
-#include <algorithm>
 
 #include <fmt/format.h>
 

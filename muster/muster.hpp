@@ -83,6 +83,7 @@
 #include "muster/actor/conflated_ref.hpp"
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/room.hpp"
+#include "muster/actor/trace.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/message/codec.hpp"
 #include "muster/os/actor_pool.hpp"

@@ -90,7 +90,7 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
 peer_group::peer_group(receptionist_context& env, side contender, std::size_t count, all_at_once) {
   // Erlang's schedulers would spin on the processors that all nodes share. And `global`, which pg does not need, would
   // take most of the time until the nodes are connected.
-  const std::vector<std::string> pg_flags{"+sbwt",   "none", "+sbwtdcpu",    "none",
+  const std::vector<std::string> pg_flags{"+sbwt",    "none", "+sbwtdcpu",    "none",
                                           "+sbwtdio", "none", "-connect_all", "false"};
   const auto folder = env.folder.make(std::string{to_text(contender)});
   if (contender == side::pg && !env.pg) env.pg.emplace(env.folder, env.pg_source);

@@ -4,6 +4,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/rejection.hpp"
+#include "muster/actor/turn_watch.hpp"
 
 namespace muster::actor_kernel {
 
@@ -39,10 +40,21 @@ void cell::cancel_activities() noexcept {
   }
 }
 
-bool cell::try_begin(const request_ptr& request) {
+bool cell::try_begin(envelope& item) {
+  const request_ptr& request = item.request;
+  meter_.handle_left(item);
+  // What Muster's own actors do for one message, they do for many senders.
+  if ((item.trace || meter_.shared() != nullptr) && !item.is_encoded && !suits_tellers()) {
+    work_.trace = std::move(item.trace);
+    work_.run = new handler_run{
+        *this, {*item.type(), meter_.shared(), item.queued_at, request ? request->time.deadline : instant_never}};
+  }
+  if (!request) return true;
   admission_.handle_left(*request);
   if (!request->try_take()) {
     admission_.handle_missed(*request);
+    work_.finish_run(request_outcome::expired);
+    record_refusal(*this, request_outcome::expired);
     // Only an ask of this node withdraws its request, and it has noted the type.
     kernel_->dead_letter_sink().publish(refs::any(this), *request->handled_type, dead_letter_reason::expired);
     return false;
@@ -57,6 +69,9 @@ bool cell::admit_call(const request_time& time, const message_type& type, const 
   if (!work_.request) work_.request = new request_record{/*ask_number=*/0, time, /*ask_depth=*/0};
   const auto refusal = admission_.judge(*work_.request, type, executor_);
   if (!refusal) return true;
+  const auto outcome = refusal == dead_letter_reason::expired ? request_outcome::expired : request_outcome::overloaded;
+  work_.finish_run(outcome);
+  record_refusal(*this, outcome);
   kernel_->dead_letter_sink().publish(refs::any(this), type, *refusal);
   if (reply_to) refs::target(reply_to)->refuse_call(error_of(*refusal, *this, type.log_name));
   return false;
@@ -129,6 +144,7 @@ void cell::deliver_timer(std::uint64_t number) {
     if (key.due <= now) key.due += period * ((now - key.due) / period + 1);  // skip missed ticks
     kernel_->timers().add(key, this);
   }
+  if (const message_type* const type = item->type()) turn_watch::note_operation(*type);
   item->deliver(*this);
 }
 

@@ -13,15 +13,17 @@ std::string to_string(const actor_address& address) {
 
 namespace actor_kernel {
 
+constexpr std::string_view name_punctuation = "_-.:@";
+
+bool is_name_letter(char c) noexcept {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+         name_punctuation.find(c) != std::string_view::npos;
+}
+
 result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max) {
-  constexpr std::string_view punctuation = "_-.:@";
-  const auto is_allowed = [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           punctuation.find(c) != punctuation.npos;
-  };
-  if (name.empty() || name.size() > length_max || !std::all_of(name.begin(), name.end(), is_allowed)) {
+  if (name.empty() || name.size() > length_max || !std::all_of(name.begin(), name.end(), is_name_letter)) {
     return fail(errc::invalid_argument, "{} '{}' must be 1 to {} letters, digits or any of {}", subject,
-                name.substr(0, length_max), length_max, punctuation);
+                name.substr(0, length_max), length_max, name_punctuation);
   }
   return {};
 }

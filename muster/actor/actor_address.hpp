@@ -45,8 +45,10 @@ struct actor_address {
 
 namespace actor_kernel {
 
-/// Checks the name of an actor, actor system or node: 1 to `length_max` characters of A-Z a-z 0-9 _ - . : @. Fails with
-/// `invalid_argument` and a message that begins with `subject`.
+/// True for A-Z a-z 0-9 _ - . : @.
+[[nodiscard]] bool is_name_letter(char c) noexcept;
+/// Checks the name of an actor, actor system or node: 1 to `length_max` such letters. Fails with `invalid_argument`
+/// and a message that begins with `subject`.
 [[nodiscard]] result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max = 255);
 
 /// Joins the three parts to a path. It is several times faster than `fmt::format`, and each spawn and ask needs it.

@@ -31,6 +31,7 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(std::string name, const 
   kernel_options.dead_letter_lines_max = options.dead_letter_lines_max;
   kernel_options.dead_letter_window = options.dead_letter_window;
   kernel_options.shutdown_timeout = options.shutdown_timeout;
+  kernel_options.hooks = options.hooks;
   return std::make_shared<actor_kernel::kernel_state>(std::move(kernel_options), *options.runs_on);
 }
 

@@ -15,6 +15,7 @@
 #include "muster/actor/executor.hpp"
 #include "muster/actor/remote.hpp"
 #include "muster/actor/stopped_endpoint.hpp"
+#include "muster/actor/trace_hooks.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -48,6 +49,8 @@ struct actor_system_options {
   /// The most dead letters that are logged in each `dead_letter_window`.
   std::size_t dead_letter_lines_max{10};
   duration dead_letter_window{std::chrono::seconds{10}};
+  /// Mark the start and the end of each handler whose message has a trace.
+  trace_hooks hooks{};
 };
 
 /// Runs the actors of one process. Any thread may use it.

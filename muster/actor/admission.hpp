@@ -9,6 +9,7 @@
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/spawn_options.hpp"
+#include "muster/actor/work_context.hpp"
 
 namespace muster::actor_kernel {
 
@@ -31,6 +32,8 @@ class admission {
   void handle_left(const request_record& request) noexcept {
     if (request.expires()) backlog_.handle_left();
   }
+  /// The requests with a deadline that are in the mailbox.
+  [[nodiscard]] std::uint32_t queued_count() const noexcept { return backlog_.count(); }
 
   // --- from the actor's turns ---
 

@@ -35,7 +35,8 @@ class wait_limit {
 /// long. The wait is the number of requests ahead times the pace at which the actor has begun them since.
 class backlog {
  public:
-  // Any thread may call these four.
+  // Any thread may call these five.
+  [[nodiscard]] std::uint32_t count() const noexcept { return count_.load(std::memory_order_relaxed); }
   [[nodiscard]] bool is_overloaded() const noexcept { return limit_.is_overloaded(); }
   [[nodiscard]] bool refuses(const request_record& request, instant now) const noexcept;
   void handle_entered() noexcept { count_.fetch_add(1, std::memory_order_relaxed); }

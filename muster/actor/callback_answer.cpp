@@ -5,9 +5,12 @@
 
 #include "muster/actor/actor.hpp"
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/turn_watch.hpp"
 
 namespace muster::actor_kernel {
 namespace {
+
+constexpr message_type callback_operation{"the callback of an ask", {}};
 
 /// Runs its function when it is destroyed, whether or not its actor has ever started.
 class owed_callback {
@@ -16,8 +19,10 @@ class owed_callback {
       : kernel_{std::move(kernel)}, function_{std::move(function)} {}
   owed_callback(owed_callback&&) noexcept = default;
   ~owed_callback() {
+    if (!function_) return;
+    turn_watch::note_operation(callback_operation);
     try {
-      if (function_) function_();
+      function_();
     } catch (const std::exception& thrown) {
       report(thrown.what());
     } catch (...) {
@@ -29,7 +34,7 @@ class owed_callback {
   void report(std::string_view cause) const {
     kernel_->write(event{severity::error, "function_of_user_failed"}
                        .with("node", kernel_->node().name)
-                       .with("doing", "the callback of an ask")
+                       .with("doing", callback_operation.log_name)
                        .with("cause", cause));
   }
 

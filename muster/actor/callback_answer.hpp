@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "muster/actor/trace.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/task.hpp"
 
@@ -19,11 +20,14 @@ template <typename OnReply>
 struct callback_answer {
   std::shared_ptr<kernel_state> kernel;
   OnReply on_reply;
+  trace_ptr trace{trace_here()};  ///< the asker's
 
   template <typename Reply>
   void operator()(result<Reply> answer) {
-    run_callback(kernel,
-                 [call = std::move(on_reply), answer = std::move(answer)]() mutable { call(std::move(answer)); });
+    run_callback(kernel, [call = std::move(on_reply), answer = std::move(answer), asker = std::move(trace)]() mutable {
+      const trace_scope traced{std::move(asker)};
+      call(std::move(answer));
+    });
   }
 };
 

@@ -7,6 +7,7 @@
 #include "muster/actor/activities.hpp"
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/rejection.hpp"
+#include "muster/actor/turn_watch.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
@@ -15,6 +16,12 @@ namespace {
 /// Some actors may run on the sender's thread, inside `tell`; see `spawn_options::is_brief`. Such an
 /// actor handles at most this many messages before `tell` returns.
 constexpr std::size_t inline_batch_max = 8;
+
+// What an actor does when it handles no message.
+constexpr message_type signal_operation{"a signal", {}};
+constexpr message_type drained_operation{"on_drained", {}};
+constexpr message_type start_operation{"its start", {}};
+constexpr message_type stop_operation{"its stop", {}};
 
 class stop_signal final : public envelope {
  public:
@@ -116,12 +123,13 @@ cell::cell(init_args&& args)
       renews_{args.renews},
 
       coroutines_max_{args.options.coroutines_max},
-      supervision_{args.options.on_failure},
       capacity_{args.options.mailbox.capacity},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
       actor_type_{args.actor_type},
-      parent_generation_{parent_ ? parent_->generation() : 0},
-      admission_{args.options.sheds, std::move(args.history)} {
+      parent_generation_{parent_ ? parent_->work_.generation : 0},
+      meter_{args.figures},
+      admission_{args.options.sheds, std::move(args.history)},
+      supervisor_{args.options.on_failure} {
   reset_work();
 }
 
@@ -135,6 +143,11 @@ cell::~cell() {
 
 actor_node cell::node() const { return kernel_->node(); }
 
+std::string_view cell::measured_key() const noexcept {
+  if (const work_figures* const figures = meter_.shared()) return figures->name;
+  return parent_ ? parent_->measured_key() : std::string_view{};
+}
+
 void cell::write(const event& entry) const { kernel_->write(entry); }
 
 const void* cell::this_thread() noexcept {
@@ -146,7 +159,13 @@ actor_incarnation cell::running_here() noexcept {
   return running_actor != nullptr ? running_actor->incarnation() : actor_incarnation{0};
 }
 
-std::uint8_t ask_depth_here() noexcept { return running_actor != nullptr ? running_actor->ask_depth() : 0; }
+std::uint8_t ask_depth_here() noexcept { return running_actor != nullptr ? running_actor->work().ask_depth : 0; }
+
+trace_ptr& trace_here() noexcept {
+  if (running_actor != nullptr) return running_actor->work().trace;
+  thread_local trace_ptr of_thread;
+  return of_thread;
+}
 
 ask_origin ask_origin::here() { return running_actor != nullptr ? running_actor->origin_of_asks() : ask_origin{}; }
 
@@ -167,9 +186,12 @@ tell_outcome cell::offer(envelope& item) {
     return refuse_full(*item.type(), on_refusal::report);
   }
   if (item.request && !try_enter(*item.request)) return tell_outcome::overloaded;
+  meter_.handle_entering(item, *this);
   const mailbox::push_result outcome = mailbox_.push(item);
   if (outcome == mailbox::push_result::wake) executor_.execute(*this);
-  return outcome == mailbox::push_result::closed ? tell_outcome::stopped : tell_outcome::accepted;
+  if (outcome != mailbox::push_result::closed) return tell_outcome::accepted;
+  meter_.handle_left(item);
+  return tell_outcome::stopped;
 }
 
 tell_outcome cell::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& /*spare*/) {
@@ -211,6 +233,7 @@ void cell::give_up() {
 bool cell::try_enter(request_record& request) {
   if (admission_.try_enter(request, executor_)) return true;
   if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
+  record_refusal(*this, request_outcome::overloaded);
   return false;
 }
 
@@ -222,6 +245,7 @@ tell_outcome cell::refuse_overloaded(const envelope& item) {
 tell_outcome cell::refuse_full(const message_type& type, on_refusal refusal_mode) {
   queued_count_.fetch_sub(1, std::memory_order_relaxed);
   if (mailbox_.closed()) return refuse_stopped(type, refusal_mode);
+  record_refusal(*this, request_outcome::mailbox_full);
   if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::mailbox_full);
   }
@@ -229,6 +253,7 @@ tell_outcome cell::refuse_full(const message_type& type, on_refusal refusal_mode
 }
 
 tell_outcome cell::refuse_stopped(const message_type& type, on_refusal refusal_mode) {
+  record_refusal(*this, request_outcome::stopped);
   if (refusal_mode == on_refusal::dead_letter) {
     kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
@@ -249,6 +274,8 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
   if (item->type() == nullptr) return;  // a signal
   if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
   if (item->request) admission_.handle_left(*item->request);
+  meter_.handle_left(*item);
+  record_refusal(*this, request_outcome::stopped);
   reject(*kernel_, *this, *item, dead_letter_reason::stopped);
   item->handle_discarded(*this);
 }
@@ -321,30 +348,30 @@ bool cell::notify_drained() noexcept {
   if (on_drained_countdown_ == 0 || lacks_instance_ || (has_coroutines_ && coroutines().holds_back())) return false;
   on_drained_countdown_ = 0;
   if (phase_ != phase::running || has_lost_lease()) return false;
-  run_supervised("on_drained", [&] { call_on_drained(); });
+  run_supervised(drained_operation, [&] { call_on_drained(); });
   return true;
 }
 
 void cell::handle(std::unique_ptr<envelope> item) noexcept {
-  const bool is_message = item->type() != nullptr;
+  const message_type* const type = item->type();
   // Timers and messages to itself could keep an actor that winds down busy for ever.
   const bool must_wait = lacks_instance_ || (is_winding_down_ && !item->outlives_instance);
   if (must_wait && phase_ == phase::running && !item->overtakes(*this)) {
     return was_asked_to_stop_ ? discard(std::move(item)) : stash_.push_back(std::move(item));
   }
-  if (is_message) {
+  if (type != nullptr) {
     if (phase_ == phase::stopping && !may_renew()) return discard(std::move(item));
     if (phase_ != phase::running) return stash_.push_back(std::move(item));
     has_handled_message_ = true;
     if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
-    if (item->request && !try_begin(item->request)) return;
+    if (!try_begin(*item)) return reset_work();
     // A shallow message may have come along with a deep ask. If it kept `needed_depth` from rising, a steady stream of
     // such pairs would keep the actor from ever moving.
     if (is_winding_down_) work_.ask_depth = std::max(work_.ask_depth, deeper_than(needed_depth()));
   } else if (phase_ == phase::starting && item->waits_with_messages()) {
     return stash_.push_back(std::move(item));
   }
-  run_supervised(is_message ? item->type()->log_name : "a signal", [&] { item->deliver(*this); });
+  run_supervised(type != nullptr ? *type : signal_operation, [&] { item->deliver(*this); });
 }
 
 void undecoded_message::deliver(cell& to) { to.decode_in_turn(*this, to); }
@@ -358,6 +385,8 @@ void cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexce
   if (decoded == former_next || &receiver != this) return;
   decoded->outlives_instance = message.outlives_instance;
   decoded->request = message.request;
+  decoded->trace = message.trace;
+  decoded->queued_at = message.queued_at;
   if (message.request) admission_.handle_decoded(*message.request);
 }
 
@@ -370,26 +399,27 @@ void cell::put_next(std::unique_ptr<envelope> item) noexcept {
 }
 
 template <typename Function>
-bool cell::is_interrupted(std::string_view operation, Function&& function) noexcept {
+bool cell::is_interrupted(const message_type* operation, Function&& function) noexcept {
+  const turn_watch::scope watched{*this, *operation};
   try {
     function();
     if (has_coroutines_) resume_coroutines(operation);
     return false;
   } catch (const std::exception& exception) {
-    return handle_failure(operation, exception.what());
+    return handle_failure(*operation, exception.what());
   } catch (...) {
-    return handle_failure(operation, "an exception that is not a std::exception");
+    return handle_failure(*operation, "an exception that is not a std::exception");
   }
 }
 
 template <typename Function>
-void cell::run_supervised(std::string_view operation, Function&& function) noexcept {
+void cell::run_supervised(const message_type& operation, Function&& function) noexcept {
   const auto recover = [this] {
     reset_work();
     try_replace_instance();
   };
-  for (bool must_recover = is_interrupted(operation, std::forward<Function>(function)); must_recover;) {
-    must_recover = is_interrupted(operation, recover);
+  for (bool must_recover = is_interrupted(&operation, std::forward<Function>(function)); must_recover;) {
+    must_recover = is_interrupted(&operation, recover);
   }
   reset_work();
 }
@@ -400,7 +430,7 @@ bool cell::try_continue(const work_context& origin) noexcept {
   return true;
 }
 
-void cell::resume_coroutines(std::string_view& operation) {
+void cell::resume_coroutines(const message_type*& operation) {
   coroutines().resume_woken(
       operation, [this] { return stop_requested_ || stop_now_.load(std::memory_order_relaxed) || has_lost_lease(); });
   end_retired_instances();
@@ -417,7 +447,7 @@ void cell::start() noexcept {
   has_failed_to_start_ = lacks_instance_ = false;
   is_in_on_start_ = true;
   reset_work();
-  run_supervised("its start", [&] {
+  run_supervised(start_operation, [&] {
     make_instance();
     is_in_on_start_ = has_coroutines_;
     if (has_coroutines_) coroutines().finish_first();
@@ -458,9 +488,10 @@ void cell::report_lost_coroutines() noexcept {
 }
 
 void cell::end_instance() noexcept {
-  if (has_instance() && !has_lost_lease()) run_supervised("its stop", [&] { call_on_stop(); });
+  if (has_instance() && !has_lost_lease()) run_supervised(stop_operation, [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.
   cancel_activities();
+  const turn_watch::scope watched{*this, stop_operation};
   drop_instance();
 }
 
@@ -502,6 +533,7 @@ void cell::finish_stop() noexcept {
   discard_all(std::exchange(inbox_, nullptr));
   discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);  // ends the actor's own thread
+  turn_watch::forget_actor();
   kernel_->remove(*this);
   watchers_.notify_ended(keep_alive);
   if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep_alive));

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/actor/actor_meter.hpp"
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/admission.hpp"
 #include "muster/actor/cell_list.hpp"
@@ -16,6 +17,7 @@
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/spawn_options.hpp"
 #include "muster/actor/stop_schedule.hpp"
+#include "muster/actor/supervisor.hpp"
 #include "muster/actor/timer_key.hpp"
 #include "muster/actor/watcher_set.hpp"
 #include "muster/base/event.hpp"
@@ -68,6 +70,7 @@ class cell : public endpoint, public runnable {
     /// If the actor stops itself while an envelope that `outlives_instance` waits, a new instance takes over.
     bool renews{false};
     std::shared_ptr<handler_history> history{};  ///< of all actors of its kind; null if it has none to share
+    work_figures* figures{nullptr};              ///< see `actor_meter`
   };
 
   ~cell() override;
@@ -81,6 +84,7 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool has_room() const final {
     return capacity_ == 0 || queued_count_.load(std::memory_order_relaxed) < capacity_ || is_stopped();
   }
+  [[nodiscard]] std::string_view measured_key() const noexcept final;
   void add_watcher(const endpoint_ptr& watcher) final;
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_stop(stop_when stop_mode) final;
@@ -114,6 +118,9 @@ class cell : public endpoint, public runnable {
   /// False if the actor has neither messages nor a turn. It may still have coroutines. Any thread may call these two.
   [[nodiscard]] bool is_busy() const noexcept { return !mailbox_.is_idle(); }
   [[nodiscard]] bool may_have_coroutines() const noexcept { return has_coroutines_; }
+  /// Any thread may call these two.
+  [[nodiscard]] actor_meter& meter() noexcept { return meter_; }
+  [[nodiscard]] std::uint32_t queued_calls() const noexcept { return admission_.queued_count(); }
   /// True for singletons, entities and their children.
   [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
 
@@ -155,18 +162,14 @@ class cell : public endpoint, public runnable {
     is_in_on_start_ ? admission_.handle_blocking_start() : admission_.handle_blocking_call(work_);
   }
   /// Returns the `call_reply::queued_time` of the current request.
-  duration handle_answered() { return admission_.handle_answered(work_, executor_); }
-  [[nodiscard]] ask_origin origin_of_asks() { return admission_.origin_of_asks(work_); }
-  /// The deadline of the call that the actor is handling, or `instant_never`.
-  [[nodiscard]] instant deadline() const noexcept {
-    return work_.request ? work_.request->time.deadline : instant_never;
+  duration handle_answered(request_outcome outcome) {
+    work_.finish_run(outcome);
+    return admission_.handle_answered(work_, executor_);
   }
-  [[nodiscard]] std::uint8_t ask_depth() const noexcept { return work_.ask_depth; }
-  /// Identifies the instance whose code runs, so that answers meant for one that has ended can be dropped.
-  [[nodiscard]] std::uint64_t generation() const noexcept { return work_.generation; }
+  [[nodiscard]] ask_origin origin_of_asks() { return admission_.origin_of_asks(work_); }
+  [[nodiscard]] work_context& work() noexcept { return work_; }
+  /// False if that instance has ended, so that the answers meant for it are dropped.
   [[nodiscard]] bool has_generation(std::uint64_t generation) const noexcept;
-  /// The context for a callback that the running code arranges. Pass it to `try_continue` before the callback runs.
-  [[nodiscard]] work_context later_work() const noexcept { return {nullptr, work_.generation, work_.ask_depth}; }
   /// Returns false if that context's instance has ended.
   [[nodiscard]] bool try_continue(const work_context& origin) noexcept;
   [[nodiscard]] bool is_in_on_start() const noexcept { return is_in_on_start_; }
@@ -206,6 +209,8 @@ class cell : public endpoint, public runnable {
       put_next(std::move(item));
       return tell_outcome::accepted;
     }
+    item->trace = trace_here();
+    meter_.handle_entering(*item, *this);
     // Read the message's type before the push: afterwards another thread may own the envelope.
     const bool may_run_inline = suits_tellers() && item->type()->may_run_inline;
     switch (mailbox_.push(*item)) {
@@ -216,6 +221,7 @@ class cell : public endpoint, public runnable {
         return tell_outcome::accepted;
       case mailbox::push_result::closed: break;
     }
+    meter_.handle_left(*item);
     // If the message is a variant, the dead letter names the alternative that it holds.
     const message_type* const item_type = item->type();
     return refuse_stopped(item_type != nullptr ? *item_type : type, mode.refusal);
@@ -262,14 +268,12 @@ class cell : public endpoint, public runnable {
 
   /// The ask fails with the reason, so its sender has nothing left to do.
   tell_outcome refuse_overloaded(const envelope& item);
-  /// Makes the request the current work, unless its caller has withdrawn it.
-  [[nodiscard]] bool try_begin(const request_ptr& request);
+  /// Makes the message the current work, unless its caller has withdrawn it.
+  [[nodiscard]] bool try_begin(envelope& item);
 
   // In supervision.cpp.
   /// Returns true if the actor's coroutines run on.
-  [[nodiscard]] bool handle_failure(std::string_view operation, std::string_view cause);
-  /// Records a failure and returns whether `supervision_` allows another restart.
-  [[nodiscard]] bool may_restart();
+  [[nodiscard]] bool handle_failure(const message_type& operation, std::string_view cause);
   void retire_instance();
   /// After `retire_instance`, makes the next instance as soon as the names of the children are free.
   void try_replace_instance();
@@ -278,14 +282,20 @@ class cell : public endpoint, public runnable {
   void end_retired_instances();
 
   /// Calls `function`, and resumes the coroutines that it has woken. If one of them throws, logs the failure and
-  /// restarts or stops the actor.
+  /// restarts or stops the actor. `operation` says for the log what the actor does; it need not be a message.
   template <typename Function>
-  void run_supervised(std::string_view operation, Function&& function) noexcept;
+  void run_supervised(const message_type& operation, Function&& function) noexcept;
   /// One attempt of `run_supervised`. Returns true after an exception that the coroutines have survived.
   template <typename Function>
-  [[nodiscard]] bool is_interrupted(std::string_view operation, Function&& function) noexcept;
-  void resume_coroutines(std::string_view& operation);
-  void reset_work() noexcept { work_ = {nullptr, generation_, is_leased() ? std::uint8_t{1} : std::uint8_t{0}}; }
+  [[nodiscard]] bool is_interrupted(const message_type* operation, Function&& function) noexcept;
+  void resume_coroutines(const message_type*& operation);
+  void reset_work() noexcept {
+    work_.run.reset();
+    work_.trace.reset();
+    work_.request.reset();
+    work_.generation = generation_;
+    work_.ask_depth = is_leased() ? 1 : 0;
+  }
   /// Calls `on_drained` if the actor requested it, and returns whether it did.
   bool notify_drained() noexcept;
   /// True if the actor is running, no stop is requested, and the next message (if any) may be handled inside `tell`.
@@ -321,13 +331,13 @@ class cell : public endpoint, public runnable {
   const bool renews_;
 
   const std::uint32_t coroutines_max_;
-  const supervision supervision_;
   const std::size_t capacity_;
   const std::size_t batch_max_;
   const std::string_view actor_type_;
   const std::uint64_t parent_generation_;
 
   // Any thread may use these members.
+  actor_meter meter_;
   mailbox mailbox_;
   std::atomic<std::size_t> queued_count_{0};           // queued messages; counted only if there is a capacity
   std::atomic<const void*> decoding_thread_{nullptr};  // set during `decode_in_turn`
@@ -361,7 +371,7 @@ class cell : public endpoint, public runnable {
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   cell_list children_;
   std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none
-  std::vector<instant> failure_times_;
+  supervisor supervisor_;
   timer_key backoff_timer_{};
   std::size_t on_drained_countdown_{0};  // messages left until `on_drained` must be called; 0: not requested
 };

@@ -3,35 +3,58 @@
 #include <exception>
 #include <variant>
 
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/turn_watch.hpp"
+
 namespace muster::actor_kernel {
 namespace {
+
+constexpr message_type blocking_operation{"run_blocking", {}};
 
 /// Signals the owner when it is destroyed, so a coroutine does not wait forever for a call that was never made.
 class blocking_call {
  public:
-  blocking_call(std::shared_ptr<work_state> state, task function) noexcept
-      : state_{std::move(state)}, function_{std::move(function)} {}
+  blocking_call(std::shared_ptr<work_state> state, task function)
+      : state_{std::move(state)},
+        function_{std::move(function)},
+        figures_{owner().shared_kernel()->instruments().figures.of(work_kind::run_blocking, owner().measured_key())},
+        queued_at_{owner().now()},
+        trace_{trace_here()} {
+    ++figures_.queued;
+  }
   blocking_call(blocking_call&&) noexcept = default;
   ~blocking_call() {
     if (!state_) return;
     if (function_) {
+      --figures_.queued;
+      figures_.count(request_outcome::stopped);
       state_->exception = std::make_exception_ptr(refused{{errc::unavailable, "the blocking call was cancelled"}});
     }
-    const boost::intrusive_ptr<cell> owner{&state_->owner()};
-    owner->signal(done_signal(std::move(state_)));
+    const boost::intrusive_ptr<cell> receiver{&owner()};
+    receiver->signal(done_signal(std::move(state_)));
   }
 
-  void run() noexcept {
+  void run(cell& caller) noexcept {
+    --figures_.queued;
+    turn_watch::note_operation(blocking_operation);
+    const trace_scope traced{std::move(trace_)};
+    handler_run measured{caller, {blocking_operation, &figures_, queued_at_}};
     try {
       std::exchange(function_, {})();
     } catch (...) {
       state_->exception = std::current_exception();
+      measured.finish(request_outcome::exception);
     }
   }
 
  private:
+  [[nodiscard]] cell& owner() const noexcept { return state_->owner(); }
+
   std::shared_ptr<work_state> state_;
   task function_;
+  work_figures& figures_;
+  instant queued_at_;
+  trace_ptr trace_;
 };
 
 /// As a child, it shares its owner's lease, and the owner's next instance cannot start while it runs. So an entity does
@@ -41,7 +64,7 @@ class blocking_caller final : public actor<std::monostate> {
   explicit blocking_caller(blocking_call call) noexcept : call_{std::move(call)} {}
 
   void on_start(context& self) override {
-    call_.run();
+    call_.run(self.kernel_cell());
     self.stop();
   }
   void receive(context&, std::monostate) override {}

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/actor/turn_watch.hpp"
 #include "muster/actor/work_state.hpp"
 
 namespace muster::actor_kernel {
@@ -49,7 +50,9 @@ instant coroutine_set::retire(std::uint64_t generation, std::shared_ptr<void> in
 std::size_t coroutine_set::destroy_retired(std::uint64_t generation) noexcept {
   std::vector<std::coroutine_handle<>> frames;
   for (const entry& each : entries_) {
-    if (each.context.generation == generation) frames.push_back(each.frame);
+    if (each.context.generation != generation) continue;
+    each.context.finish_run(request_outcome::cancelled);
+    frames.push_back(each.frame);
   }
   std::for_each(frames.rbegin(), frames.rend(), [](std::coroutine_handle<> frame) { frame.destroy(); });
   return frames.size();
@@ -67,6 +70,7 @@ std::vector<std::uint64_t> coroutine_set::drop_ended_instances() {
 }
 
 void coroutine_set::destroy_all() noexcept {
+  for (const entry& each : entries_) each.context.finish_run(request_outcome::cancelled);
   // The newest goes first, as on a stack.
   while (!entries_.empty()) entries_.back().frame.destroy();
   (void)drop_ended_instances();
@@ -76,11 +80,11 @@ void coroutine_set::handle_exception(std::exception_ptr exception) noexcept {
   if (!exception_) exception_ = std::move(exception);
 }
 
-void coroutine_set::label_new_entries(std::string_view operation) noexcept {
-  for (auto it = entries_.rbegin(); it != entries_.rend() && it->operation.empty(); ++it) it->operation = operation;
+void coroutine_set::label_new_entries(const message_type* operation) noexcept {
+  for (auto it = entries_.rbegin(); it != entries_.rend() && it->operation == nullptr; ++it) it->operation = operation;
 }
 
-void coroutine_set::resume_woken(std::string_view& operation, const std::function<bool()>& is_ending) {
+void coroutine_set::resume_woken(const message_type*& operation, const std::function<bool()>& is_ending) {
   label_new_entries(operation);
   // A coroutine that ends may wake others, so `woken_` can grow in this loop.
   std::size_t resumed_count = 0;
@@ -88,6 +92,7 @@ void coroutine_set::resume_woken(std::string_view& operation, const std::functio
     const auto next = woken_[resumed_count++];
     operation = next->operation;
     context_ = next->context;
+    turn_watch::note_operation(*operation);
     next->frame.resume();
     label_new_entries(operation);
   }

@@ -8,11 +8,11 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <string_view>
 #include <vector>
 
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/stop_schedule.hpp"
+#include "muster/actor/work_context.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
@@ -29,8 +29,8 @@ class work_state;
 class coroutine_set {
  public:
   struct entry {
-    std::coroutine_handle<> frame{};  ///< set when the coroutine waits
-    std::string_view operation{};     ///< for the log: what the actor was doing when the coroutine began
+    std::coroutine_handle<> frame{};         ///< set when the coroutine waits
+    const message_type* operation{nullptr};  ///< for the log: what the actor was doing when the coroutine began
     work_context context{};
     const work_state* awaited{nullptr};           ///< valid while the coroutine waits
     std::vector<std::shared_ptr<void>> tokens{};  ///< see `hold_until_ended`
@@ -69,7 +69,7 @@ class coroutine_set {
   void handle_exception(std::exception_ptr exception) noexcept;
   /// Call it after each `operation` of the actor. If a coroutine has failed, throws its exception, and leaves its
   /// operation in the argument; the next call goes on with the others. Resumes no further one once `is_ending` is true.
-  void resume_woken(std::string_view& operation, const std::function<bool()>& is_ending);
+  void resume_woken(const message_type*& operation, const std::function<bool()>& is_ending);
 
   /// Holds back envelopes until no coroutine is left, even if more may interleave.
   void finish_first() noexcept { must_finish_ = true; }
@@ -90,7 +90,7 @@ class coroutine_set {
     std::size_t coroutine_count;
   };
 
-  void label_new_entries(std::string_view operation) noexcept;
+  void label_new_entries(const message_type* operation) noexcept;
 
   const std::size_t size_max_;
   work_context& context_;

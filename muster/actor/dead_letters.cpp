@@ -41,6 +41,8 @@ std::uint64_t dead_letters::count() const noexcept {
 void dead_letters::log(const dead_letter& entry, std::uint64_t left_out) const {
   event line{severity::warning, "dead_letter"};
   line.with("to", entry.to.address()).with("type", entry.type).with("reason", to_string(entry.reason));
+  const auto& target = actor_kernel::refs::target(entry.to);
+  if (target && !target->measured_key().empty()) line.with("key", target->measured_key());
   if (left_out != 0) line.with("left_out_before", left_out);
   options_.log->write(line);
 }

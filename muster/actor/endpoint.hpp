@@ -95,6 +95,9 @@ class endpoint {
   /// True for a singleton or an entity: the endpoint stands for whichever actor runs for its key, and never stops.
   [[nodiscard]] virtual bool stands_for_key() const noexcept { return false; }
 
+  /// The key or name under which a local actor, or else its nearest ancestor, is measured. It may be empty.
+  [[nodiscard]] virtual std::string_view measured_key() const noexcept { return {}; }
+
   /// True if the endpoint is known to have stopped.
   [[nodiscard]] virtual bool is_stopped() const noexcept = 0;
   /// Calls `watcher->handle_terminated(this)` when this endpoint stops, or immediately if it has already stopped.

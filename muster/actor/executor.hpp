@@ -2,12 +2,17 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
 namespace muster {
+
+namespace actor_kernel {
+struct executor_figures;
+}
 
 /// The kind of a turn, which is one call of `runnable::run`. The executor uses it to choose the thread and the
 /// priority.
@@ -81,6 +86,13 @@ class actor_executor {
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;
+  /// A function like `now`, for `tell`. If other threads may send while the executor ends, it must not use the
+  /// executor.
+  [[nodiscard]] virtual std::function<instant()> clock_for_senders() const {
+    return [this] { return now(); };
+  }
+  /// For metrics. An executor without threads has none.
+  [[nodiscard]] virtual actor_kernel::executor_figures thread_figures() const;
   /// How long a blocking turn that is scheduled now will probably take to end, or 0 if no such turn waits for a thread.
   [[nodiscard]] virtual duration blocking_delay() const { return duration{0}; }
 

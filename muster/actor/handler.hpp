@@ -71,7 +71,8 @@ struct answer_sender {
   actor_ref<Sent> reply_to;
 
   void send(result<Reply> outcome) const {
-    [[maybe_unused]] const duration queued_time = handler_cell->handle_answered();
+    [[maybe_unused]] const duration queued_time =
+        handler_cell->handle_answered(outcome ? request_outcome::handled : request_outcome::error);
     if (!outcome) return answer_with_error(*handler_cell, reply_to, outcome.error());
     if constexpr (!is_call_reply<Sent> && std::is_void_v<Reply>) {
       reply_to.tell(Sent{});

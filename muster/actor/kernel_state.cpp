@@ -13,7 +13,8 @@ kernel_state::kernel_state(options settings, actor_executor& runs_on)
                      .now = [&runs_on] { return runs_on.now(); },
                      .log_lines_max = options_.dead_letter_lines_max,
                      .log_window = options_.dead_letter_window}},
-      timers_{std::make_shared<timer_queue>(runs_on)} {
+      timers_{std::make_shared<timer_queue>(runs_on)},
+      instruments_{runs_on.clock_for_senders(), options_.hooks, overload_log{*this}} {
   set_node(options_.node);
 }
 
@@ -173,6 +174,23 @@ endpoint_ptr kernel_state::find(std::string_view path) const {
 
 std::size_t kernel_state::actor_count() const {
   return directory_.with([](const directory& locked) { return locked.by_path.size(); });
+}
+
+void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const {
+  // Each ask takes the directory's lock, so a million actors are visited in slices.
+  constexpr std::size_t slice_size = 1024;
+  std::vector<boost::intrusive_ptr<cell>> slice;
+  std::size_t bucket = 0;
+  do {
+    slice.clear();
+    directory_.with([&](const directory& locked) {
+      for (; bucket < locked.by_path.bucket_count() && slice.size() < slice_size; ++bucket) {
+        std::for_each(locked.by_path.begin(bucket), locked.by_path.end(bucket),
+                      [&](const auto& entry) { slice.push_back(entry.second); });
+      }
+    });
+    for (const auto& actor : slice) visit(*actor);
+  } while (!slice.empty());
 }
 
 // --- shutdown ---

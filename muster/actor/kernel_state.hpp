@@ -18,6 +18,7 @@
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/actor/instruments.hpp"
 #include "muster/actor/log_relay.hpp"
 #include "muster/actor/mount.hpp"
 #include "muster/actor/remote.hpp"
@@ -40,6 +41,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::size_t dead_letter_lines_max{10};
     duration dead_letter_window{std::chrono::seconds{10}};
     duration shutdown_timeout{std::chrono::seconds{10}};
+    trace_hooks hooks;
   };
   kernel_state(options settings, actor_executor& runs_on);
   kernel_state(const kernel_state&) = delete;
@@ -51,6 +53,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
   [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return dead_letters_; }
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
+  [[nodiscard]] actor_kernel::instruments& instruments() noexcept { return instruments_; }
   /// Returns a unique number for an actor, a timer or a `pending_ask`.
   [[nodiscard]] std::uint64_t next_unique_number() noexcept {
     return last_number_.fetch_add(1, std::memory_order_relaxed) + 1;
@@ -91,6 +94,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
   [[nodiscard]] std::size_t actor_count() const;
+  /// Calls `visit` without a lock. While actors start and stop, it may miss some, or visit them twice.
+  void for_each_actor(const std::function<void(cell&)>& visit) const;
 
   // For `settle`.
   /// The actors below /user that are busy or may have coroutines, oldest first.
@@ -171,6 +176,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   const std::shared_ptr<log_relay> log_;
   dead_letters dead_letters_;
   const std::shared_ptr<timer_queue> timers_;
+  actor_kernel::instruments instruments_;
   std::atomic<std::uint64_t> last_number_{0};
   std::atomic<bool> stopped_{false};
   guarded<directory> directory_;

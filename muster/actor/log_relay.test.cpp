@@ -87,7 +87,9 @@ TEST(a_system_without_a_log, warns_on_standard_error) {
     system.write(event{severity::warning, "disk_full"}.with("path", "/var/lib"));
     system.write(event{severity::info, "started"});
   }
-  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "muster: warning: event=disk_full path=/var/lib\n");
+  const std::string line = ::testing::internal::GetCapturedStderr();
+  EXPECT_EQ(line.find(' '), std::string_view{"2026-01-31T14:30:00.000Z"}.size());
+  EXPECT_TRUE(line.ends_with("Z muster: warning: event=disk_full path=/var/lib\n")) << line;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "muster/actor/message_name.hpp"
 #include "muster/actor/request_record.hpp"
+#include "muster/actor/trace.hpp"
 
 namespace muster::actor_kernel {
 
@@ -36,6 +37,11 @@ class envelope {
 
   envelope* next{nullptr};
   request_ptr request;  ///< null unless the message is the request of an ask
+  trace_ptr trace;      ///< the sender's
+  /// When the message was sent, or has reached this node. It may be unknown if its receiver is not measured.
+  instant queued_at{instant_never};
+  bool is_counted{false};  ///< by its receiver's `actor_meter`
+  bool is_encoded{false};  ///< `deliver` only decodes it; see `cell::decode_in_turn`
   /// True for a message that is meant for the key of a singleton or an entity, and not for one instance of it.
   bool outlives_instance{false};
 };

@@ -28,6 +28,10 @@ void fail_request(kernel_state& kernel, const request_record& request, const err
   if (const auto ask = kernel.find_ask(request.ask)) ask->fail_with(cause, fate);
 }
 
+void record_refusal(cell& receiver, request_outcome reason) {
+  receiver.shared_kernel()->instruments().handle_refusal(receiver.meter().shared(), receiver.path(), reason);
+}
+
 void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason) {
   kernel.dead_letter_sink().publish(refs::any(&to), *item.type(), reason);
   // The timer of another node's ask has fired before its request expires here.

@@ -3,6 +3,7 @@
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/endpoint.hpp"
 #include "muster/actor/mailbox.hpp"
+#include "muster/actor/request_outcome.hpp"
 
 /// Tells the caller of a request that it will get no answer. These functions may run the caller's code, so hold no
 /// lock.
@@ -13,6 +14,9 @@ namespace muster::actor_kernel {
 
 /// Ends the request's ask, on whichever node it is.
 void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate);
+
+/// Counts a message that no handler of this actor will see, and logs an overload.
+void record_refusal(cell& receiver, request_outcome reason);
 
 /// Makes a dead letter of a message for `to` that no handler will see. If it is a request, its ask fails and is safe to
 /// repeat.

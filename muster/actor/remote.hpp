@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/trace.hpp"
 #include "muster/base/codec.hpp"
 #include "muster/base/result.hpp"
 
@@ -27,6 +28,8 @@ class outbound_message {
   [[nodiscard]] virtual bool is_barrier() const { return false; }
   /// Null unless the message is the request of an ask.
   [[nodiscard]] virtual const actor_kernel::request_record* request() const { return nullptr; }
+  /// The sender's trace, or null.
+  [[nodiscard]] virtual const actor_kernel::shared_trace* trace() const { return actor_kernel::trace_here().get(); }
   /// What `write` would write, if that exists already. It saves a copy.
   [[nodiscard]] virtual std::optional<byte_view> encoded() const { return std::nullopt; }
 

@@ -82,11 +82,4 @@ using request_ptr = boost::intrusive_ptr<request_record>;
   return depth == UINT8_MAX ? depth : static_cast<std::uint8_t>(depth + 1);
 }
 
-/// For what the code of an actor runs now. A coroutine keeps the one with which it has begun.
-struct work_context {
-  request_ptr request{};        ///< null unless the code handles the request of an ask
-  std::uint64_t generation{0};  ///< counts the actor's instances; the code belongs to this one
-  std::uint8_t ask_depth{0};    ///< the `request_record::depth` of the asks that the code makes
-};
-
 }  // namespace muster::actor_kernel

@@ -21,7 +21,7 @@ void check_room_after(duration delay, cell& sender, std::function<bool()> has_ro
     check_room_after(room_check_interval, sender, has_room, deadline, done);
   };
   sender.set_timer(delay, /*period=*/duration{0},
-                   make_envelope<call_envelope<std::function<void()>>>(sender.later_work(), std::move(check)));
+                   make_envelope<call_envelope<std::function<void()>>>(sender.work().for_later(), std::move(check)));
 }
 
 }  // namespace

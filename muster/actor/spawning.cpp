@@ -28,6 +28,14 @@ std::string_view parent_path_of(const spawn_location& location) {
   return {};
 }
 
+std::string generated_path(const spawn_location& location, actor_incarnation incarnation) {
+  constexpr std::size_t stem_bytes_max = 64;
+  std::string prefix = "/";
+  for (const char letter : location.name_stem.substr(0, stem_bytes_max))
+    prefix += is_name_letter(letter) ? letter : '_';
+  return numbered_path(parent_path_of(location), prefix += '$', incarnation.value());
+}
+
 }  // namespace
 
 result<cell::init_args> prepare_spawn(const spawn_location& location, const spawn_options& options,
@@ -57,7 +65,7 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
       .parent = location.parent,
       .tree_level = location.tree_level,
       // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
-      .path = options.name.empty() ? numbered_path(parent_path_of(location), "/$", incarnation.value())
+      .path = options.name.empty() ? generated_path(location, incarnation)
                                    : fmt::format("{}/{}", parent_path_of(location), options.name),
       .incarnation = incarnation,
       .options = options,

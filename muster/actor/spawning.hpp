@@ -25,6 +25,8 @@ struct spawn_location {
   std::shared_ptr<kernel_state> kernel;  ///< the state of the actor system
   boost::intrusive_ptr<cell> parent{};   ///< null for a top-level actor
   cell::level tree_level{cell::level::user};
+  /// Begins the name of a top-level actor whose options give none: "orders" in "/user/orders$6".
+  std::string_view name_stem{};
 };
 
 /// Creates an actor's *instance*, the object of the user's actor class: once at the start, and again at each restart.

@@ -27,21 +27,21 @@ bool has_chosen_name(const cell& child, const cell& parent) { return child.path(
 
 }  // namespace
 
-bool cell::handle_failure(std::string_view operation, std::string_view cause) {
+bool cell::handle_failure(const message_type& operation, std::string_view cause) {
   const bool was_running = phase_ == phase::running;
   const bool is_retired = was_running && work_.generation != generation_;
   const bool is_ending = stop_requested_ || was_asked_to_stop_ || is_winding_down_;
-  const bool will_restart = was_running && !is_retired && !is_ending && may_restart();
-  kernel_->write(event{severity::error, "actor_failed"}
-                     .with("actor", address())
-                     .with("type", actor_type_)
-                     .with("doing", operation)
-                     .with("cause", cause)
-                     .with("then", will_restart || is_retired ? "restart" : "stop"));
+  const bool will_restart = was_running && !is_retired && !is_ending && supervisor_.may_restart(now());
+  work_.finish_run(request_outcome::exception);
+  event line{severity::error, "actor_failed"};
+  line.with("actor", address()).with("type", actor_type_).with("doing", operation.log_name).with("cause", cause);
+  line.with("then", will_restart || is_retired ? "restart" : "stop");
+  if (!measured_key().empty()) line.with("key", measured_key());
+  kernel_->write(line);
   if (!was_running) return false;
   if (is_retired) return true;  // a new instance has taken over already
   if (is_in_on_start_) has_failed_to_start_ = true;
-  if (supervision_.spares_coroutines && !stop_requested_ && has_instance() && has_open_coroutines()) {
+  if (supervisor_.rules().spares_coroutines && !stop_requested_ && has_instance() && has_open_coroutines()) {
     if (!will_restart) was_asked_to_stop_ = true;
     retire_instance();
     return true;
@@ -55,19 +55,11 @@ bool cell::handle_failure(std::string_view operation, std::string_view cause) {
   ++generation_;
   on_drained_countdown_ = 0;
   phase_ = phase::starting;
-  if (supervision_.backoff > duration{0}) {
-    backoff_timer_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_unique_number()};
+  if (supervisor_.rules().backoff > duration{0}) {
+    backoff_timer_ = {deadline_after(executor_.now(), supervisor_.rules().backoff), kernel_->next_unique_number()};
     kernel_->timers().add(backoff_timer_, this);
   }
   return false;
-}
-
-bool cell::may_restart() {
-  if (supervision_.on_failure != supervision::action::restart) return false;
-  const instant now = executor_.now();
-  std::erase_if(failure_times_, [&](instant failure) { return now - failure >= supervision_.window; });
-  failure_times_.push_back(now);
-  return failure_times_.size() <= supervision_.restarts_max;
 }
 
 void cell::retire_instance() {

@@ -61,7 +61,7 @@ class slot_envelope final : public envelope {
 };
 
 /// Calls a function when the actor takes this envelope from its mailbox. The call is skipped if the actor has meanwhile
-/// stopped or restarted. `origin` is the `cell::later_work` of the code that has arranged the call.
+/// stopped or restarted. `origin` is the `work_context::for_later` of the code that has arranged the call.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
@@ -298,7 +298,7 @@ instant actor_context<M>::now() const {
 
 template <typename M>
 instant actor_context<M>::deadline() const noexcept {
-  return cell_.deadline();
+  return cell_.work().deadline();
 }
 
 template <typename M>
@@ -372,7 +372,7 @@ void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_
                            OnReply&& on_reply) {
   actor_kernel::ask<Reply>(
       cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
-      [asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}, origin = cell_.later_work(),
+      [asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}, origin = cell_.work().for_later(),
        on_reply = std::decay_t<OnReply>(std::forward<OnReply>(on_reply))](result<Reply> answer) mutable {
         auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
           std::invoke(on_reply, std::move(answer));

@@ -16,6 +16,7 @@ namespace muster::actor_kernel {
 /// released.
 class undecoded_message : public envelope {
  public:
+  undecoded_message() noexcept { is_encoded = true; }
   void deliver(cell& to) final;
 
   [[nodiscard]] virtual byte_view content() const noexcept = 0;

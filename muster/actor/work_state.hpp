@@ -18,17 +18,19 @@ namespace muster::actor_kernel {
 /// the `done_signal`. All else happens in the turns of the *owner*, the actor that has started the work.
 class work_state : public std::enable_shared_from_this<work_state> {
  public:
-  explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.generation()} {}
+  explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.work().generation} {}
 
   [[nodiscard]] cell& owner() const noexcept { return *owner_; }
   /// True if the instance whose code this actor runs now has started the work.
-  [[nodiscard]] bool belongs_to(const cell& candidate) const noexcept {
-    return owner_ == &candidate && generation_ == candidate.generation();
+  [[nodiscard]] bool belongs_to(cell& candidate) const noexcept {
+    return owner_ == &candidate && generation_ == candidate.work().generation;
   }
 
   [[nodiscard]] bool is_done() const noexcept { return is_done_; }
   void add_waiter(coroutine_set::position waiter) {
     waiter->awaited = this;
+    // A `trace_scope` stays with its coroutine. The caller to which that returns now gets its own trace back.
+    waiter->context.trace.swap(owner_->work().trace);
     waiters_.push_back(waiter);
   }
   /// See `stop_schedule`. A coroutine leaves the question to the work that it awaits itself.

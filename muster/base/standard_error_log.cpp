@@ -1,6 +1,7 @@
 #include "muster/base/standard_error_log.hpp"
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdio>
 #include <new>
@@ -8,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "muster/base/log_line.hpp"
+#include "muster/base/time_text.hpp"
 
 namespace muster {
 namespace {
@@ -17,7 +19,11 @@ class standard_error final : public event_log {
   [[nodiscard]] bool wants(severity level) const noexcept override { return level >= severity::warning; }
   void write(const event& entry) override {
     if (!wants(entry.level)) return;
-    const std::string line = fmt::format("muster: {}: {}\n", to_string(entry.level), to_log_line(entry));
+    // tidy: allow, because this is the default log of all actor systems, and the time only stamps its lines
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    const std::string line =
+        fmt::format("{} muster: {}: {}\n", to_time_text(std::chrono::floor<std::chrono::milliseconds>(now).count()),
+                    to_string(entry.level), to_log_line(entry));
     // Write each line with a single call, so that lines of several threads do not mix.
     (void)std::fwrite(line.data(), 1, line.size(), stderr);
   }

@@ -4,8 +4,8 @@
 
 namespace muster {
 
-/// The default log: it writes warnings and errors to standard error, one line each. A process has one instance, which
-/// is never destroyed.
+/// The default log: it writes warnings and errors to standard error, one line each, with the time in UTC. A process has
+/// one instance, which is never destroyed.
 [[nodiscard]] event_log& standard_error_log() noexcept;
 
 }  // namespace muster

@@ -61,8 +61,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   message(std::shared_ptr<const destination> to, byte_view content, bool has_credit, instant arrival)
       : to_{std::move(to)},
         content_{reinterpret_cast<const char*>(content.data()), content.size()},
-        arrival_{arrival},
-        has_credit_{has_credit} {}
+        has_credit_{has_credit} {
+    queued_at = arrival;
+  }
 
   ~message() override {
     if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
@@ -118,13 +119,12 @@ class arrivals::message final : public actor_kernel::undecoded_message {
 
   [[nodiscard]] std::optional<delivery_failure> decode(actor_kernel::endpoint& receiver,
                                                        const actor_address& address) const noexcept {
-    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, arrival_};
+    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at};
     return to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
   }
 
   const std::shared_ptr<const destination> to_;
   std::string content_;  // a string, because a few bytes need no allocation in it
-  const instant arrival_;
   const bool has_credit_;
   bool is_used_{false};
 };

@@ -51,7 +51,7 @@ class batch_delivery {
       const auto failure = heading.to ? offer(heading, entry->item) : deliver_without_turn(entry->item);
       if (failure) links::add_refusal(out.refusals, position, static_cast<std::uint8_t>(*failure));
       out.count += heading.to || !entry->item.to.name.starts_with(link_notice::prefix) ? 1U : 0U;
-      if (heading.to && !heading.is_answer) (entry->item.record.empty() ? out.has_tell : out.has_request) = true;
+      if (heading.to && !heading.is_answer) (is_of_request(entry->item.record) ? out.has_request : out.has_tell) = true;
     }
     if (reader.failed()) links::add_refusal(out.refusals, position, links::unreadable, links::batch_messages_max);
     return out;
@@ -84,7 +84,9 @@ class batch_delivery {
     auto message = arrivals::make_message(heading.to, item.content, item.has_credit, arrival_);
     if (!item.record.empty()) {
       const peer_link::setup& ends = link_->settings();
-      message->request = decode_request(item.record, /*sender=*/{link_, &ends.peer}, ends.self, arrival_);
+      auto [request, trace] = decode_record(item.record, /*sender=*/{link_, &ends.peer}, ends.self, arrival_);
+      message->request = std::move(request);
+      message->trace = std::move(trace);
     }
     const auto failure =
         is_too_late(item) ? delivery_failure::stopped : incoming_.offer(heading.receiver.get(), message);
@@ -98,7 +100,7 @@ class batch_delivery {
   /// A node that is about to stop takes no further requests.
   [[nodiscard]] bool is_too_late(const links::message& item) const {
     return incoming_.kernel().is_settling() && item.to.path.starts_with("/user/") &&
-           (!item.record.empty() || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());
+           (is_of_request(item.record) || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());
   }
 
   [[nodiscard]] delivery_failure refuse_misfit(const resolved_heading& heading, const links::message& item) const {

@@ -27,17 +27,35 @@ TEST(the_record_of_a_request, has_the_golden_bytes) {
   const auto third = std::make_shared<const actor_node>(actor_node{"A", node_incarnation{9}});
 
   const actor_kernel::request_record own{300, {now - seconds{1}, now + milliseconds{1}}, 2};
-  EXPECT_EQ(tests::as_hex(encode_request(own, now)), tests::as_hex(file.at("record")));
-  const auto received = decode_request(file.at("record"), peer, self, now);
+  EXPECT_EQ(tests::as_hex(encode_record(&own, nullptr, now)), tests::as_hex(file.at("record")));
+  const auto received = decode_record(file.at("record"), peer, self, now).request;
   EXPECT_EQ(std::tuple(received->ask, received->time.deadline, received->depth, *received->origin),
             std::tuple(300U, now + milliseconds{1}, 2, *peer));
 
   const actor_kernel::request_record forwarded{5, {}, 0, third};
-  EXPECT_EQ(tests::as_hex(encode_request(forwarded, now)), tests::as_hex(file.at("forwarded_record")));
-  EXPECT_FALSE(decode_request(file.at("forwarded_record"), peer, self, now)->expires());
-  EXPECT_EQ(*decode_request(file.at("forwarded_record"), peer, self, now)->origin, *third);
-  EXPECT_EQ(decode_request(file.at("forwarded_record"), peer, *third, now)->origin, nullptr);
-  EXPECT_EQ(decode_request(byte_view{file.at("record")}.first(3), peer, self, now), nullptr);
+  EXPECT_EQ(tests::as_hex(encode_record(&forwarded, nullptr, now)), tests::as_hex(file.at("forwarded_record")));
+  EXPECT_FALSE(decode_record(file.at("forwarded_record"), peer, self, now).request->expires());
+  EXPECT_EQ(*decode_record(file.at("forwarded_record"), peer, self, now).request->origin, *third);
+  EXPECT_EQ(decode_record(file.at("forwarded_record"), peer, *third, now).request->origin, nullptr);
+  EXPECT_EQ(decode_record(byte_view{file.at("record")}.first(3), peer, self, now).request, nullptr);
+}
+
+TEST(the_record_of_a_traced_message, has_the_golden_bytes) {
+  const auto file = tests::golden("links-3");
+  const instant now{seconds{7}};
+  const actor_node self{"B", node_incarnation{2}};
+  const auto trace = actor_kernel::share({{1, 2}, 3, 1, "a=1"});
+  const actor_kernel::request_record own{300, {now, now + milliseconds{1}}, 2};
+  for (const bool is_request : {true, false}) {
+    const bytes& golden = file.at(is_request ? "traced_request" : "traced_tell");
+    EXPECT_EQ(tests::as_hex(encode_record(is_request ? &own : nullptr, trace.get(), now)), tests::as_hex(golden));
+    const decoded_record read = decode_record(golden, nullptr, self, now);
+    EXPECT_EQ(std::pair(is_of_request(golden), read.request != nullptr), std::pair(is_request, is_request));
+    EXPECT_EQ(read.trace->context, trace->context);
+    for (std::size_t size = 0; size < golden.size(); ++size) {
+      EXPECT_EQ(decode_record(byte_view{golden}.first(size), nullptr, self, now).trace, nullptr);
+    }
+  }
 }
 
 TEST(members, whose_settings_for_the_majority_or_the_arbiter_differ_are_not_accepted_in_silence) {

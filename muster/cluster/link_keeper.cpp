@@ -36,7 +36,7 @@ lost_message to_lost_message(const peer_link& lossy, const links::message& item,
           std::string{item.to.name},
           lossy.lacks_records() ? asks_named_in(item.content, link.self) : std::vector<std::uint64_t>{},
           /*is_reported=*/false,
-          decode_request(item.record, /*sender=*/nullptr, link.self, /*now=*/{})};
+          decode_record(item.record, /*sender=*/nullptr, link.self, /*now=*/{}).request};
 }
 
 }  // namespace
@@ -52,7 +52,7 @@ std::shared_ptr<peer_link> link_keeper::make_link(const member& peer) const {
       .cluster_key = cluster_key(settings.cluster),
       .held_bytes_max = settings.waiting_bytes_max,
       .message_bytes_max = settings.frame_bytes_max,
-      .batch_bytes_max = core_.frame_bytes_max(),
+      .batch_bytes_max = core_.frame_bytes_max() + record_bytes_max,
       .timeout = settings.link_timeout,
       .clock = system_.kernel()->executor(),
       .codecs = state_.codecs,

@@ -209,7 +209,7 @@ class first_messages : public linked_nodes, public ::testing::WithParamInterface
 INSTANTIATE_TEST_SUITE_P(to_a_node_with_and_without_links, first_messages, ::testing::Bool());
 
 TEST_P(first_messages, and_a_stop_request_arrive_in_order_although_the_first_offer_is_lost) {
-  cluster_.settings.gossip.push_peers_max = 1;
+  cluster_.settings.eager_links_max = 1;
   cluster_.start("A");
   cluster_.start("C", {"A"});
   cluster_.run(seconds{1});

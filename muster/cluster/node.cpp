@@ -49,6 +49,16 @@ void node::add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figure
   (void)state()->tell(node_input::add_tenant{std::move(tenant)});
 }
 
+std::string_view node::why_not_ready() const {
+  // The phase changes only once the singletons and entities have moved.
+  const auto current = state();
+  if (current->is_shutting_down || current->was_asked_to_leave) return "it is leaving";
+  const auto snapshot = members();
+  if (snapshot->phase == phase::joining) return "it has not joined its cluster yet";
+  if (snapshot->phase != phase::joined) return "it has had to leave its cluster";
+  return snapshot->serves ? "" : "it does not reach a majority of the members";
+}
+
 void node::leave(std::function<void()> when_left) const {
   state()->was_asked_to_leave = true;
   state()->tell_with_callback<node_input::leave>(std::move(when_left));

@@ -5,6 +5,7 @@
 #include <future>  // tidy: allow, because a calling thread may wait for the result of a posted function
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -48,6 +49,8 @@ class node {
   /// stops. `metrics` calls `figures`, unless that is empty.
   void add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures = {}) const;
 
+  /// Empty if the node has joined and serves, and has not begun to leave. Otherwise a phrase such as "it is leaving".
+  [[nodiscard]] std::string_view why_not_ready() const;
   /// This node's figures in Prometheus' text format (docs/reference/actor-metrics.md). It waits for no actor.
   [[nodiscard]] std::string metrics() const;
 

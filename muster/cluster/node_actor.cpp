@@ -370,7 +370,7 @@ void node_actor::apply_effects(context& self, ready effects) {
     // The transport must know a new member's name before anything is sent to it.
     if (event.kind == member_event_kind::up) {
       state_->transport->expect(event.address, event.node.name);
-      if (core_->is_small_cluster()) state_->transport->connect(event.address, channel::actors);
+      if (core_->links_eagerly()) state_->transport->connect(event.address, channel::actors);
     } else if (event.kind == member_event_kind::left || event.kind == member_event_kind::removed) {
       state_->transport->expect(event.address, {});
     }

@@ -146,8 +146,8 @@ class node_core {
   [[nodiscard]] bool is_reachable(const actor_node& node) const;
   /// The members that `registration_news::nodes` has reported as unreachable. This may lag behind `is_reachable`.
   [[nodiscard]] const std::set<actor_node>& reported_unreachable() const noexcept { return reported_unreachable_; }
-  /// In a small cluster a node is connected to every peer.
-  [[nodiscard]] bool is_small_cluster() const noexcept { return peers_.size() <= options_.gossip.push_peers_max; }
+  /// See `options::eager_links_max`.
+  [[nodiscard]] bool links_eagerly() const noexcept { return peers_.size() <= options_.eager_links_max; }
   /// Whether this node *serves*: it may do work that only one side of a network split may do. Always true without the
   /// option `membership.keep_majority`.
   [[nodiscard]] bool serves() const noexcept { return serves_; }

@@ -11,6 +11,20 @@
 #include "muster/gossip/message_codec.hpp"
 
 namespace muster::cluster {
+namespace {
+
+/// An operator who has read that a member is unreachable must also read how that has ended. So all but a member's own
+/// leave are warnings, which the default log shows.
+event log_entry_of(const member_event& change, const std::string& own_name) {
+  event line{severity::info, "member_left"};
+  if (change.kind == member_event_kind::unreachable) line = event{severity::warning, "member_unreachable"};
+  if (change.kind == member_event_kind::reachable) line = event{severity::warning, "member_returned"};
+  if (change.kind == member_event_kind::removed) line = event{severity::warning, "member_removed"};
+  line.with("node", own_name).with("member", change.node.name).with("address", change.address);
+  return line;
+}
+
+}  // namespace
 
 ready node_core::poll_ready(instant now) {
   if (drain_) ask_peers_to_confirm_withdrawals(now);
@@ -34,8 +48,9 @@ void node_core::ask_peers_to_confirm_withdrawals(instant now) {
   // No registration is left. Send the peers a gossip greeting. It follows the withdrawals on the same connection, so a
   // peer's answer shows that the withdrawals have arrived.
   std::set<actor_node> asked_peers;
+  const bool pushes_to_all = peers_.size() <= options_.gossip.push_peers_max;
   peers_.for_each([&](const known_node& peer) {
-    const bool is_worth_asking = is_small_cluster() || actors_.has_conversation(peer.node);
+    const bool is_worth_asking = pushes_to_all || actors_.has_conversation(peer.node);
     if (!is_worth_asking || !peers_.is_reachable(peer.node.name)) return;
     gossip_->greet(peer.origin);
     asked_peers.insert(peer.node);
@@ -240,7 +255,7 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
   report_reachability(peer->node);
   gossip_->handle_member_up(peer->origin, now);
   actors_.handle_node_up(peer->node, now);
-  if (is_small_cluster()) actors_.offer_link(peer->node, now);  // so that the first message need not wait for that
+  if (links_eagerly()) actors_.offer_link(peer->node, now);
   for (const early_frames::entry& entry : early_frames_.take(peer->node)) {
     const frame_view frame{.header = {.layer = entry.layer,
                                       .cluster = cluster_key_,
@@ -261,6 +276,7 @@ void node_core::set_reachable(const known_node& peer, bool is_reachable, instant
   }
   out_.events.push_back(
       {is_reachable ? member_event_kind::reachable : member_event_kind::unreachable, peer.node, peer.address()});
+  out_.log.push_back(log_entry_of(out_.events.back(), self_.name));
   if (is_reachable) {
     gossip_->handle_member_up(peer.origin, now);
     actors_.handle_node_up(peer.node, now);
@@ -327,6 +343,7 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
   known_node_ptr peer = peers_.take(name);
   members_changed_ = true;
   out_.events.push_back({kind, peer->node, peer->address()});
+  if (phase_ != phase::ended) out_.log.push_back(log_entry_of(out_.events.back(), self_.name));
   departing_.insert(peer->node);
   silenced_.erase(peer->node);
   broken_links_.erase(peer->node);

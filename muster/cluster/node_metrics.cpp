@@ -1,47 +1,15 @@
 // `node::metrics`: the node's figures in Prometheus' text format.
 
 #include <algorithm>
-#include <iterator>
-
-#include <fmt/format.h>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/actor_metrics.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/peer_link.hpp"
 
 namespace muster::cluster {
 namespace {
-
-std::string metric_label(std::string_view name, std::string_view value) {
-  std::string out = fmt::format("{}=\"", name);
-  for (const char c : value) {
-    if (c == '\\' || c == '"' || c == '\n') out += '\\';
-    out += c == '\n' ? 'n' : c;
-  }
-  return out + '"';
-}
-
-class metrics_text {
- public:
-  /// Begins a metric. A name that ends in "_total" is a counter, any other a gauge.
-  metrics_text& begin(std::string_view name, std::string_view help) {
-    name_ = name;
-    fmt::format_to(std::back_inserter(text_), "# HELP muster_cluster_{0} {1}\n# TYPE muster_cluster_{0} {2}\n", name,
-                   help, name.ends_with("_total") ? "counter" : "gauge");
-    return *this;
-  }
-  metrics_text& sample(std::string_view labels, std::uint64_t value) {
-    const std::string braced = labels.empty() ? std::string{} : fmt::format("{{{}}}", labels);
-    fmt::format_to(std::back_inserter(text_), "muster_cluster_{}{} {}\n", name_, braced, value);
-    return *this;
-  }
-  [[nodiscard]] std::string take() { return std::move(text_); }
-
- private:
-  std::string_view name_;
-  std::string text_;
-};
 
 void write_members(metrics_text& out, const member_snapshot& snapshot) {
   const auto count = [&](auto matches) {
@@ -52,7 +20,7 @@ void write_members(metrics_text& out, const member_snapshot& snapshot) {
       .sample(R"(state="link_broken")", count([](const member& m) { return m.is_reachable && m.has_broken_link; }))
       .sample(R"(state="unreachable")", count([](const member& m) { return !m.is_reachable; }));
   out.begin("serves", "1 if this node has joined and serves, otherwise 0.")
-      .sample({}, snapshot.serves && snapshot.phase == phase::joined ? 1 : 0);
+      .sample({}, snapshot.serves && snapshot.phase == phase::joined ? 1U : 0U);
 }
 
 void write_tenants(metrics_text& out, std::vector<tenant_figures> tenants) {
@@ -110,6 +78,7 @@ std::string node::metrics() const {
     tenants.push_back(source());
   }
   write_tenants(out, std::move(tenants));
+  if (const auto kernel = current->kernel.lock()) write_actor_metrics(out, *kernel);
   return out.take();
 }
 

@@ -86,6 +86,9 @@ struct options {
   bool has_records{true};
   /// Names the arbiter's record, so that members can compare it. `join` sets it.
   std::string arbiter_record{};
+  /// Up to this many peers, a node opens its link to each at once, so that no first message waits for that. Beyond
+  /// it, most links would only cost sockets and heartbeats.
+  std::size_t eager_links_max{16};
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and

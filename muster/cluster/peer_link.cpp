@@ -9,6 +9,7 @@
 #include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/old_requests.hpp"
+#include "muster/cluster/request_heading.hpp"
 #include "muster/cluster/shape.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/receiver.hpp"
@@ -107,7 +108,7 @@ void peer_link::announce_shape(links::sender& out, std::string_view name) const 
 
 peer_link::outcome peer_link::send(const links::heading& to, byte_view content, const links::ordering& order,
                                    byte_view record) {
-  const bool is_tell = order.kind == links::ordering::role::plain && record.empty();
+  const bool is_tell = order.kind == links::ordering::role::plain && !is_of_request(record);
   return update([&](shared_state& locked) {
     if (!locked.is_reachable) return outcome::unreachable;
     if (locked.current == mode::old_peer) return outcome::old_peer;

@@ -84,7 +84,9 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   const links::ordering order{kind, actor_kernel::cell::running_here().value()};
   const links::heading heading{to.path, to.incarnation.value(), name};
   const auto* const request = message.request();
-  const bytes record = request != nullptr ? encode_request(*request, link->settings().clock.now()) : bytes{};
+  // An asker goes on in its own trace.
+  const bytes record = encode_record(request, kind == role::answer ? nullptr : message.trace(),
+                                     request != nullptr ? link->settings().clock.now() : instant{});
   auto outcome = name == actor_kernel::unanswered_name ? link->send_notice(heading, content, order)
                                                        : link->send(heading, content, order, record);
   if (outcome == peer_link::outcome::old_peer) {

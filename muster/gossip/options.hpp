@@ -33,9 +33,9 @@ struct options {
   news_source taken_from{news_source::any_member};
 
   // Dissemination.
-  std::size_t push_peers_max{64};  ///< if more peers than this are up, peers relay changes (`any_member` only)
-  std::size_t push_fan_out{8};     ///< when peers relay: to how many peers the origin sends a change
-  std::size_t relay_fan_out{4};    ///< when peers relay: to how many peers each receiver forwards a new change
+  std::size_t push_peers_max{256};  ///< if more peers than this are up, peers relay changes (`any_member` only)
+  std::size_t push_fan_out{8};      ///< when peers relay: to how many peers the origin sends a change
+  std::size_t relay_fan_out{4};     ///< when peers relay: to how many peers each receiver forwards a new change
 
   // Size limits.
   std::size_t registrations_per_origin_max{1'000'000};

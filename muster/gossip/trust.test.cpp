@@ -135,6 +135,7 @@ TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
 TEST_F(trust, a_newcomer_to_a_large_cluster_soon_gets_all_registrations_from_their_origins) {
   // The newcomer exchanges greetings with only its first 64 peers (`push_peers_max`). It learns which other origins to
   // ask by comparing its state with a peer's (anti-entropy).
+  net_.settings.push_peers_max = 64;
   net_.start_all(80);
   for (auto& [name, peer] : net_.nodes()) {
     net_.add(name, "key-of-" + name);

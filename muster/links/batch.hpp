@@ -34,7 +34,7 @@ struct message {
   heading to;
   byte_view content;
   bool has_credit{false};  ///< its sender keeps the receiver's pace, so a full mailbox takes it; see `pace`
-  byte_view record{};      ///< empty unless the message is a request; the link does not read it
+  byte_view record{};      ///< empty unless it is a request or has a trace; the link does not read it
 };
 
 /// Encodes messages as a *batch*. A batch spells out each heading once, and can be read without any other batch.

@@ -14,8 +14,9 @@ namespace muster::net {
 
 enum class readiness : std::uint8_t { readable, writable };
 
-/// The transport's own thread, on Boost.Asio. Every callback runs on it, at most once, and never inside the call that
-/// takes it. Unless the loop is running, callbacks are dropped. Thread-safe. Internal to this folder.
+/// The thread of the transport, or of a `page_server`, on Boost.Asio. Every callback runs on it, at most once, and
+/// never inside the call that takes it. Unless the loop is running, callbacks are dropped. Thread-safe. Internal to
+/// this folder.
 class event_loop {
  public:
   event_loop();
@@ -24,7 +25,7 @@ class event_loop {
   ~event_loop();
 
   /// Fails with `limit_exceeded` if the process has too many threads or open files.
-  [[nodiscard]] result<void> start();
+  [[nodiscard]] result<void> start(const std::string& thread_name = "cluster-net");
   /// Joins the thread and destroys the waiting callbacks. A callback must not call this.
   void stop();
 

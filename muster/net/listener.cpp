@@ -10,11 +10,12 @@
 namespace muster::net {
 namespace {
 
-/// After a failure, such as too many open files, the connection still waits. Without a pause the loop would spin.
-constexpr std::chrono::milliseconds accept_pause{100};
-constexpr int heartbeats_per_silence_timeout = 4;
-
-std::string widest_wildcard() { return listen_at({"::1", 0}) ? "::" : "0.0.0.0"; }
+/// In an idle cluster, heartbeats take most of a node's processor time. So a node with many connections sends fewer.
+/// Its cluster is large, and so waits longer before it suspects a silent member.
+int heartbeats_per_silence_timeout(std::size_t connection_count) {
+  constexpr std::size_t many_connections = 64;
+  return connection_count > many_connections ? 2 : 4;
+}
 
 }  // namespace
 
@@ -104,7 +105,7 @@ void listener::send_heartbeats() {
   for (const auto& weak : links_) {
     if (const auto link = weak.lock()) link->send_heartbeat();
   }
-  context_->loop.after(context_->silence_timeout / heartbeats_per_silence_timeout,
+  context_->loop.after(context_->silence_timeout / heartbeats_per_silence_timeout(links_.size()),
                        [self = shared_from_this()] { self->send_heartbeats(); });
 }
 

@@ -63,6 +63,8 @@ result<os::file_descriptor> listen_at(const socket_address& address) {
   });
 }
 
+std::string widest_wildcard() { return listen_at({"::1", 0}) ? "::" : "0.0.0.0"; }
+
 result<os::file_descriptor> accept_from(int listening_socket) {
   os::file_descriptor socket{::accept4(listening_socket, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
   if (!socket && errno != EAGAIN && errno != ECONNABORTED) return socket_failure(errno);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,11 @@ struct socket_address {
 
 /// A socket at "::" also takes connections over IPv4. Port 0 selects a free one.
 [[nodiscard]] result<os::file_descriptor> listen_at(const socket_address& address);
+/// "::" if this machine has IPv6, and otherwise "0.0.0.0".
+[[nodiscard]] std::string widest_wildcard();
+/// After `accept_from` has failed, as with too many open files, the connection still waits. Without this pause a loop
+/// would spin.
+inline constexpr std::chrono::milliseconds accept_pause{100};
 /// Returns no descriptor if no connection waits.
 [[nodiscard]] result<os::file_descriptor> accept_from(int listening_socket);
 /// Returns at once. If the attempt fails later, the first read or write reports it.

@@ -30,7 +30,7 @@ struct transport_options {
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};
   std::chrono::milliseconds connect_timeout{3000};
   /// A connection without a heartbeat for this long is replaced at its next use, because TCP can take minutes to
-  /// recover from a partition. Peers send at least four heartbeats in this time (only two with the minimum value, 1 s).
+  /// recover from a partition. Peers send four heartbeats in this time, or two if they have many connections.
   std::chrono::seconds silence_timeout{8};
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "muster/actor/turn_watch.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/own_threads.hpp"
 #include "muster/os/pool_monitor.hpp"
@@ -24,14 +25,17 @@ constexpr std::chrono::microseconds spin_max{1'000'000};
 
 struct actor_pool::parts {
   parts(const actor_pool& pool, const options& settings)
-      : shared{{.name = settings.name,
+      : watch{settings.slow_turn},
+        shared{{.name = settings.name,
                 .shared = pool.threads(),
                 .blocking = settings.blocking_threads,
-                .spin = settings.spin},
+                .spin = settings.spin,
+                .watch = &watch},
                &pool,
                [this] { monitor.request_check(); }},
-        dedicated{settings.name + "-own", &pool} {}
+        dedicated{settings.name + "-own", &pool, watch} {}
 
+  actor_kernel::turn_watch watch;
   pool_monitor monitor;
   std::mutex wait_mutex;
   std::condition_variable notified;
@@ -52,6 +56,9 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
     return fail(errc::invalid_argument, "an actor pool's spin must be 0 to {} microseconds, not {}", spin_max.count(),
                 std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
   }
+  if (settings.slow_turn <= duration{0}) {
+    return fail(errc::invalid_argument, "an actor pool's slow_turn must be above 0");
+  }
   const std::size_t threads = settings.threads != 0 ? settings.threads : usable_processors();
   const scoped_signal_block signal_block;
   return std::shared_ptr<actor_pool>{new actor_pool{settings, threads}};
@@ -59,7 +66,7 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
 
 actor_pool::actor_pool(const options& settings, std::size_t threads)
     : thread_count_{threads}, tellers_help_{settings.tellers_help}, parts_{std::make_unique<parts>(*this, settings)} {
-  parts_->monitor.start(parts_->shared, settings.name + "-time");
+  parts_->monitor.start(parts_->shared, parts_->watch, settings.name + "-time");
 }
 
 actor_pool::~actor_pool() {
@@ -107,7 +114,18 @@ result<std::shared_ptr<socket_poller>> actor_pool::poller() { return parts_->sha
 
 instant actor_pool::now() const { return os::now(); }
 
+std::function<instant()> actor_pool::clock_for_senders() const { return os::now; }
+
 duration actor_pool::blocking_delay() const { return parts_->shared.blocking_delay(); }
+
+actor_kernel::executor_figures actor_pool::thread_figures() const {
+  actor_kernel::executor_figures out = parts_->shared.figures();
+  out.slow_turns = parts_->watch.slow_count();
+  out.handlers = parts_->watch.running_handlers(now());
+  return out;
+}
+
+void actor_pool::set_slow_turn(duration limit) noexcept { parts_->watch.set_limit(limit); }
 
 void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
   parts_->monitor.wake_at(deadline, std::move(turn));

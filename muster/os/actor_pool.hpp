@@ -21,8 +21,8 @@ class socket_poller;
 /// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a
 /// thread for them. An actor can therefore block until another actor answers. The limit is 256 extra threads.
 ///
-/// A separate thread, the monitor, detects blocked threads and starts new ones. It also queues each `runnable` that was
-/// passed to `wake_at`, once its deadline arrives.
+/// A separate thread, the monitor, detects blocked threads, starts new ones, and logs slow turns. It also queues each
+/// `runnable` that was passed to `wake_at`, once its deadline arrives.
 ///
 /// Signals are masked in all these threads (signals.hpp). The destructor runs the queued turns and joins the threads.
 /// It must run after the actor systems have stopped, and not on one of the pool's threads.
@@ -40,10 +40,12 @@ class actor_pool final : public actor_executor {
     /// How long a thread keeps checking for the next turn before it sleeps. A turn that comes within this time starts
     /// sooner, but the thread uses a whole processor meanwhile.
     duration spin{0};
+    /// An actor that holds a thread for this long with one message is logged as `slow_turn`.
+    duration slow_turn{std::chrono::seconds{1}};
   };
 
-  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, if `blocking_threads` is 0, or if
-  /// `spin` is negative or longer than a second.
+  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, if `blocking_threads` is 0, if
+  /// `spin` is negative or longer than a second, or if `slow_turn` is not above 0.
   [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options settings);
   ~actor_pool() override;
 
@@ -57,12 +59,16 @@ class actor_pool final : public actor_executor {
   /// If a turn waits to run on this thread right after the current one, queues it for the pool's threads instead.
   void hand_over() override;
   [[nodiscard]] instant now() const override;
+  [[nodiscard]] std::function<instant()> clock_for_senders() const override;
   [[nodiscard]] duration blocking_delay() const override;
+  [[nodiscard]] actor_kernel::executor_figures thread_figures() const override;
   void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;
 
   [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
+  /// See `options::slow_turn`.
+  void set_slow_turn(duration limit) noexcept;
   /// From the first call on, the pool's idle threads also wait for sockets. Fails like `socket_poller::make`.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 

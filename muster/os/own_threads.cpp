@@ -39,6 +39,7 @@ void own_threads::execute(runnable& owner) {
 }
 
 void own_threads::work(thread_state& state) noexcept {
+  actor_kernel::turn_watch::watched_thread watched{watch_};
   std::unique_lock lock{mutex_};
   while (true) {
     state.changed.wait(lock, [&] { return state.scheduled != nullptr || state.is_dismissed; });

@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "muster/actor/executor.hpp"
+#include "muster/actor/turn_watch.hpp"
 #include "muster/base/result.hpp"
 #include "muster/os/thread_group.hpp"
 
@@ -17,7 +18,8 @@ class own_threads {
  public:
   /// `name` is the name of the threads. `pool` is the address of the thread pool that runs the other actors. It is
   /// never dereferenced, only passed on to `turn_chain::run`, which uses it to tell pools apart.
-  own_threads(std::string name, const void* pool) : pool_{pool}, threads_{std::move(name)} {}
+  own_threads(std::string name, const void* pool, actor_kernel::turn_watch& watch)
+      : pool_{pool}, watch_{watch}, threads_{std::move(name)} {}
   own_threads(const own_threads&) = delete;
   own_threads& operator=(const own_threads&) = delete;
   ~own_threads() { join(); }
@@ -40,6 +42,7 @@ class own_threads {
   void work(thread_state& state) noexcept;
 
   const void* const pool_;
+  actor_kernel::turn_watch& watch_;
   std::mutex mutex_;
   // Guarded by the mutex. Each thread shares ownership of its state, because `dismiss` erases the entry before the
   // thread has ended.

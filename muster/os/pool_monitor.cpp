@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/actor/turn_watch.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/thread_start.hpp"
 #include "muster/os/turn_threads.hpp"
@@ -26,8 +27,8 @@ class due_alarm final : public runnable {
 
 }  // namespace
 
-void pool_monitor::start(turn_threads& threads, const std::string& name) {
-  thread_ = std::thread{[this, &threads] { run(threads); }};
+void pool_monitor::start(turn_threads& threads, actor_kernel::turn_watch& watch, const std::string& name) {
+  thread_ = std::thread{[this, &threads, &watch] { run(threads, watch); }};
   set_name(thread_, name);
 }
 
@@ -64,8 +65,9 @@ void pool_monitor::request_check() {
   changed_.notify_one();
 }
 
-void pool_monitor::run(turn_threads& threads) noexcept {
+void pool_monitor::run(turn_threads& threads, actor_kernel::turn_watch& watch) noexcept {
   instant next_check = instant_never;
+  instant next_watch = os::now();
   std::unique_lock lock{mutex_};
   while (!is_stopping_) {
     const instant now = os::now();
@@ -80,11 +82,13 @@ void pool_monitor::run(turn_threads& threads) noexcept {
       lock.unlock();
       next_check = threads.check_threads();
       lock.lock();
-    } else if (const instant wake_time = alarms_.empty() ? next_check : std::min(next_check, alarms_.begin()->first);
-               wake_time != instant_never) {
-      changed_.wait_until(lock, to_steady(wake_time));
+    } else if (next_watch <= now) {
+      lock.unlock();
+      next_watch = watch.check(now);
+      lock.lock();
     } else {
-      changed_.wait(lock);
+      const instant next_alarm = alarms_.empty() ? instant_never : alarms_.begin()->first;
+      changed_.wait_until(lock, to_steady(std::min({next_alarm, next_check, next_watch})));
     }
   }
 }

@@ -10,17 +10,22 @@
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
 
+namespace muster::actor_kernel {
+class turn_watch;
+}
+
 namespace muster::os {
 
 class turn_threads;  // the threads of the pool that run actors
 
 /// The housekeeping thread of an `actor_pool`. It runs no actors. `wake_at` sets an *alarm*: a deadline with a
 /// runnable. When the deadline comes, this thread passes the runnable to the pool's other threads. It also calls
-/// `turn_threads::check_threads`, which detects blocked threads and starts new ones. Thread-safe.
+/// `turn_threads::check_threads`, which detects blocked threads and starts new ones, and `turn_watch::check`.
+/// Thread-safe.
 class pool_monitor {
  public:
-  /// Starts the housekeeping thread. `threads` must live until `stop` returns.
-  void start(turn_threads& threads, const std::string& name);
+  /// Starts the housekeeping thread. `threads` and `watch` must live until `stop` returns.
+  void start(turn_threads& threads, actor_kernel::turn_watch& watch, const std::string& name);
   /// Joins the thread. Alarms that are not yet due never run.
   void stop();
 
@@ -30,7 +35,7 @@ class pool_monitor {
   void request_check();
 
  private:
-  void run(turn_threads& threads) noexcept;
+  void run(turn_threads& threads, actor_kernel::turn_watch& watch) noexcept;
 
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -41,6 +41,7 @@ runnable* turn_schedule::start_turn(slot& turn_slot) noexcept {
   const bool is_blocking = blocking_.waiting_with_slot() != 0;
   lane& chosen = is_blocking ? blocking_ : shared_;
   ++chosen.running;
+  ++chosen.started;
   ++running_;
   turn_slot = is_blocking ? slot::blocking : slot::shared;
   return &chosen.waiting.pop();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "muster/actor/executor.hpp"
+#include "muster/actor/executor_figures.hpp"
 
 namespace muster::os {
 
@@ -78,6 +79,10 @@ class turn_schedule {
     return system_.size() + std::min(waiting_with_slot(), free == 0 ? 0 : free - 1);
   }
   [[nodiscard]] std::size_t running_shared() const noexcept { return shared_.running; }
+  [[nodiscard]] std::uint64_t started_shared() const noexcept { return shared_.started; }
+  [[nodiscard]] actor_kernel::executor_figures figures() const {
+    return {.shared = shared_.figures(), .blocking = blocking_.figures(), .blocked_turns = lent_slots_};
+  }
   [[nodiscard]] std::size_t blocking_slots() const noexcept { return blocking_.slots; }
   /// The number of blocking turns that wait for a slot.
   [[nodiscard]] std::size_t blocking_backlog() const noexcept {
@@ -108,7 +113,11 @@ class turn_schedule {
   struct lane {
     std::size_t slots;
     std::size_t running{0};
+    std::uint64_t started{0};
     turn_queue waiting{};
+    [[nodiscard]] actor_kernel::executor_figures::lane figures() const noexcept {
+      return {slots, running, waiting.size(), started};
+    }
     /// The number of queued turns for which a slot is free.
     [[nodiscard]] std::size_t waiting_with_slot() const noexcept { return std::min(waiting.size(), slots - running); }
   };

@@ -62,6 +62,7 @@ bool is_thread_blocked(pid_t thread) {
 
 turn_threads::turn_threads(options settings, const void* pool, std::function<void()> wake_monitor)
     : pool_{pool},
+      watch_{settings.watch},
       spin_{settings.spin},
       idle_timeout_{settings.idle_timeout},
       wake_monitor_{std::move(wake_monitor)},
@@ -108,6 +109,11 @@ duration turn_threads::blocking_delay() {
   return blocking_pace_.delay(schedule_.blocking_backlog(), schedule_.blocking_slots(), now());
 }
 
+actor_kernel::executor_figures turn_threads::figures() {
+  const std::lock_guard lock{mutex_};
+  return schedule_.figures();
+}
+
 const thread_parker* turn_threads::release_idle_thread() {
   worker& idle = *std::exchange(idle_workers_, idle_workers_->next_idle);
   idle.parker.release();
@@ -145,6 +151,8 @@ void turn_threads::wake_monitor_if_needed() {
 }
 
 void turn_threads::work() noexcept {
+  std::optional<actor_kernel::turn_watch::watched_thread> watched;
+  if (watch_ != nullptr) watched.emplace(*watch_);
   worker self;
   self.thread = gettid();
   runnable* successor = nullptr;
@@ -162,7 +170,6 @@ void turn_threads::work() noexcept {
     // If this thread gets that turn back, the chain continues. Any other turn begins a new chain.
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
-    if (self.current_slot == slot::shared) ++shared_turns_started_;
     const auto blocking_since = self.current_slot == slot::blocking ? std::optional{now()} : std::nullopt;
     if (blocking_since) blocking_pace_.handle_started(*blocking_since);
     const wake_up wake = on_schedule_changed();
@@ -207,7 +214,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
 bool turn_threads::should_nap() {
   // A napping thread does not read the sockets, so another thread must.
   if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
-  return pace_.judge_rapid(shared_turns_started_, schedule_.running_shared(), now());
+  return pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
 }
 
 bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout) {
@@ -302,7 +309,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     }
   }
   const bool no_turn_started =
-      std::exchange(shared_turns_at_last_check_, shared_turns_started_) == shared_turns_started_;
+      std::exchange(shared_turns_at_last_check_, schedule_.started_shared()) == schedule_.started_shared();
   checks_without_new_turn_ = no_turn_started ? checks_without_new_turn_ + 1 : 0;
   if (long_turns.empty()) return false;
 

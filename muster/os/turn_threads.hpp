@@ -15,6 +15,7 @@
 
 #include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
+#include "muster/actor/turn_watch.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/os/socket_poller.hpp"
 #include "muster/os/thread_group.hpp"
@@ -45,6 +46,7 @@ class turn_threads {
     duration spin{0};         ///< see `actor_pool::options::spin`
     /// A spare thread (see `turn_schedule::has_spare_threads`) exits after being idle for this long.
     duration idle_timeout{std::chrono::seconds{5}};
+    actor_kernel::turn_watch* watch{nullptr};  ///< may be null; must outlive this object
   };
   /// `pool` only identifies the pool that these threads belong to (see turn_chain.hpp). `wake_monitor` must make the
   /// monitor call `check_threads`. `wake_monitor` runs under this object's lock, so it must not call this object.
@@ -65,6 +67,8 @@ class turn_threads {
   [[nodiscard]] instant check_threads();
   /// See `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
+  /// Without what only the `turn_watch` knows.
+  [[nodiscard]] actor_kernel::executor_figures figures();
   /// Makes the poller at the first call. From then on idle threads wait in it, instead of on their parkers.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
@@ -107,6 +111,7 @@ class turn_threads {
   bool lend_slots(std::unique_lock<std::mutex>& lock);
 
   const void* const pool_;
+  actor_kernel::turn_watch* const watch_;
   const duration spin_;
   const duration idle_timeout_;
   const std::function<void()> wake_monitor_;
@@ -126,7 +131,6 @@ class turn_threads {
   monitor_state monitor_state_{monitor_state::idle};
   instant next_check_{};
   int quick_checks_left_{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
-  std::uint64_t shared_turns_started_{0};
   std::uint64_t shared_turns_at_last_check_{0};
   std::size_t checks_without_new_turn_{0};
   std::size_t computing_lenders_{0};  // the number of workers with `lent_while_computing` set

@@ -29,6 +29,7 @@ class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidel
   [[nodiscard]] std::string_view name() const override { return item_.type()->name; }
   void write(byte_writer& into) const override { into.raw(content_); }
   [[nodiscard]] const actor_kernel::request_record* request() const override { return item_.request.get(); }
+  [[nodiscard]] const actor_kernel::shared_trace* trace() const override { return item_.trace.get(); }
   [[nodiscard]] std::optional<byte_view> encoded() const override { return content_; }
 
  private:
@@ -159,7 +160,10 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
   }
   // Accepted work must be able to end. The coroutines that wait for its asks bound their number.
   const bool is_nested = depth_of(*item) != 0;
-  if (!item->has_credit() && !is_nested && !can_wait(locked, to.key(), encoded.size())) return tell_outcome::full;
+  if (!item->has_credit() && !is_nested && !can_wait(locked, to.key(), encoded.size())) {
+    setup_.record_refusal(request_outcome::mailbox_full);
+    return tell_outcome::full;
+  }
   if (may_expire(*item)) item->request->mark_waiting();
   ++locked.waiting_count;
   locked.waiting_bytes += encoded.size();
@@ -285,8 +289,9 @@ void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& 
   }
 }
 
-void dispatcher::reject_refused(const message_queue& finished) {
+void dispatcher::reject_refused(const message_queue& finished) const {
   for (const waiting_message& entry : finished) {
+    if (entry.failure == dead_letter_reason::expired) setup_.record_refusal(request_outcome::expired);
     if (entry.failure) entry.to->reject(*entry.item, *entry.failure);
   }
 }

@@ -152,7 +152,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   static void finish(state& locked, message_queue& queue, message_queue::iterator done,
                      actor_kernel::tell_outcome outcome, message_queue& finished);
   /// Call it without the lock.
-  static void reject_refused(const message_queue& finished);
+  void reject_refused(const message_queue& finished) const;
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;

@@ -39,7 +39,7 @@ using erased_message_ptr = std::unique_ptr<erased_message>;
 template <typename T>
 class typed_message final : public erased_message {
  public:
-  explicit typed_message(T&& content) : content_{std::move(content)} {}
+  explicit typed_message(T&& content) : content_{std::move(content)} { trace = actor_kernel::trace_here(); }
 
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &actor_kernel::type_of<T>; }
   void write(byte_writer& into) override {

@@ -61,6 +61,8 @@ tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecod
   auto routed = std::make_unique<routed_bytes>();
   routed->decoded_type = type;
   routed->request = message->request;
+  routed->trace = message->trace;
+  routed->is_encoded = true;
   routed->message = std::move(message);
   erased_message_ptr item = std::move(routed);
   const auto outcome = send(item, on_refusal::report);

@@ -34,8 +34,14 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   if (found == actors.end()) {
     // `region_actor` paces the starts of a singleton.
     if (setup_.kind == layout::singleton && stay == tenure::stays) return std::nullopt;
-    if (size_ >= setup_.options.entities_max) return actor_kernel::tell_outcome::full;
-    if (is_too_late_to_start(item)) return actor_kernel::tell_outcome::overloaded;
+    if (size_ >= setup_.options.entities_max) {
+      setup_.record_refusal(request_outcome::mailbox_full);
+      return actor_kernel::tell_outcome::full;
+    }
+    if (is_too_late_to_start(item)) {
+      setup_.record_refusal(request_outcome::overloaded);
+      return actor_kernel::tell_outcome::overloaded;
+    }
     if (!start(to.slot(), to.key(), stay)) return actor_kernel::tell_outcome::stopped;
     found = actors.find(to.key());
   } else if (found->second.is_stopping || found->second.actor->is_stopped()) {
@@ -58,6 +64,7 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->run_lease = lease_;
   args->history = history_;
+  args->figures = setup_.figures;
   args->renews = setup_.kind == layout::entities;
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
   if (!actor_kernel::add_and_start(new_cell, /*parent=*/nullptr)) return nullptr;

@@ -32,8 +32,11 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
   }
 
   const std::string actor_name = fmt::format("{}/{}", is_singleton ? "singleton" : "entities", name);
-  dispatcher_ = std::make_shared<dispatcher>(
-      region_setup{system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types});
+  using actor_kernel::work_kind;
+  auto& figures =
+      system.kernel()->instruments().figures.of(is_singleton ? work_kind::singleton : work_kind::entities, name);
+  dispatcher_ = std::make_shared<dispatcher>(region_setup{
+      system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types, &figures});
   const auto new_actor = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
   actor_ = new_actor;
   // Let the dispatcher resolve the paths below the region's own, such as "/system/entities/cart/42".

@@ -17,12 +17,16 @@ inline constexpr std::string_view singleton_key = "instance";
 
 /// The parts of a `region` that never change. A region manages one singleton or one kind of entities on this node.
 struct region_setup {
+  /// For a message that has not reached a mailbox.
+  void record_refusal(request_outcome reason) const;
+
   std::shared_ptr<actor_kernel::kernel_state> kernel;
   layout kind{};  ///< singleton or entities
   std::string name;
   std::string path;  ///< the path of the `region_actor`, which is the same on all nodes
   placement_options options;
   key_endpoint::accepted_types types;
+  actor_kernel::work_figures* figures{nullptr};
 };
 
 }  // namespace muster::placement

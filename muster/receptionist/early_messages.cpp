@@ -44,7 +44,7 @@ void early_messages::keep(const service& to, task send, std::function<bool()> ha
     auto& kept = queues[to];
     const bool is_first = kept == nullptr;
     if (is_first) kept = std::make_shared<queue>();
-    kept->sends.push_back(std::move(send));
+    kept->sends.push_back({std::move(send), actor_kernel::trace_here()});
     return is_first ? place::first : place::later;
   });
   if (found == place::none) receptionist_.publish_unrouted(*to.type);
@@ -62,9 +62,9 @@ void early_messages::send_all(const service& to) {
     return found != queues.end() ? found->second : nullptr;
   });
   if (kept == nullptr) return;
-  const auto take_next = [&](queue_map& queues) -> task {
+  const auto take_next = [&](queue_map& queues) -> kept_message {
     if (!kept->sends.empty()) {
-      task next = std::move(kept->sends.front());
+      kept_message next = std::move(kept->sends.front());
       kept->sends.pop_front();
       return next;
     }
@@ -72,9 +72,12 @@ void early_messages::send_all(const service& to) {
     return {};
   };
   kept->sending.with([&](std::monostate) {
-    while (task next = queues_.with(take_next)) {
+    while (true) {
+      kept_message next = queues_.with(take_next);
+      if (!next.send) return;
+      const trace_scope traced{std::move(next.trace)};
       try {
-        next();
+        next.send();
       } catch (...) {
         receptionist_.publish_unrouted(*to.type);  // its codec has thrown, and its sender has long returned
       }

@@ -38,8 +38,12 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
 
  private:
   class waiter;
+  struct kept_message {
+    task send{};
+    actor_kernel::trace_ptr trace{};
+  };
   struct queue {
-    std::deque<task> sends;                         // under the lock of `queues_`
+    std::deque<kept_message> sends;                 // under the lock of `queues_`
     actor_kernel::guarded<std::monostate> sending;  // held while they are sent, so that no other message passes
   };
   using queue_map = std::map<service, std::shared_ptr<queue>>;

@@ -20,6 +20,15 @@ constexpr std::size_t scaled_turn_changes_max = 8192;
 
 void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
 
+/// An actor with several keys is measured under the first.
+void measure_as_service(actor_kernel::endpoint& target, std::string_view key) {
+  const auto owner = target.path().starts_with("/user/") ? target.mailbox_owner() : nullptr;
+  if (!owner) return;
+  auto& actor = static_cast<actor_kernel::cell&>(*owner);
+  if (actor.meter().shared() != nullptr) return;
+  actor.meter().measure_as(actor.shared_kernel()->instruments().figures.of(actor_kernel::work_kind::service, key));
+}
+
 }  // namespace
 
 receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> state)
@@ -236,6 +245,7 @@ void receptionist_actor::handle(context& self, register_& command) {
     }
     if (entry.type.empty() && shared_->directory->is_shared()) warn_of_unnamed_type(self, command);
     table_.add_own_unchecked(command.key, std::move(entry));
+    measure_as_service(*target, command.key.id());
     increment(shared_->counters.registered);
   }
   if (command.ends_with_actor || shared_->settings.watch_registered) {

@@ -71,6 +71,7 @@ void routed_ask::attempt() {
 bool routed_ask::is_worth_attempting() const { return (asker_ != nullptr && asker_->is_stopped()) || has_routee(); }
 
 void routed_ask::attempt_again() noexcept {
+  const trace_scope traced{trace_};
   try {
     attempt();
   } catch (const std::exception& thrown) {

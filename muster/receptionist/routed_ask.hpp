@@ -55,6 +55,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   void give_up_unsent(error cause);
   [[nodiscard]] error last_error() const;
 
+  const actor_kernel::trace_ptr trace_{actor_kernel::trace_here()};
   const instant start_;
   const instant deadline_;
   std::vector<refuser> refusers_;

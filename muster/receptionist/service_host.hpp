@@ -27,7 +27,7 @@ class service_host {
   /// Starts an actor that is this function, and registers it for as long as it lives. The function takes
   /// `(self, message)` or `(message)`, and answers a request by what it returns. After an exception the actor begins
   /// again with a fresh copy of the function, or stops if that cannot be copied. The other coroutines of the old copy
-  /// run on. Throws `refused`.
+  /// run on. Unless options name the actor, its name begins with the key. Throws `refused`.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
     return offer(key, spawn_options{}, std::move(handler));
@@ -37,8 +37,12 @@ class service_host {
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, const spawn_options& options, Handler handler) const {
     using handler_actor = actor_kernel::handler_actor<actor_kernel::with_calls<T>, Handler>;
-    return offer(key, system_->spawn<handler_actor>(with_restarts(options, std::is_copy_constructible_v<Handler>),
-                                                    std::move(handler)));
+    auto spawned =
+        actor_kernel::spawn_class_at<handler_actor>({.kernel = system_->kernel(), .name_stem = key.id()},
+                                                    with_restarts(options, std::is_copy_constructible_v<Handler>),
+                                                    actor_kernel::type_of<T>.log_name, std::move(handler));
+    if (!spawned) throw refused{std::move(spawned).error()};
+    return offer(key, *std::move(spawned));
   }
   /// Registers an actor of this node for as long as it lives.
   template <typename T, typename M>

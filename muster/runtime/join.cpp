@@ -18,6 +18,7 @@
 #include "muster/runtime/ice_support.hpp"
 #include "muster/runtime/join_plan.hpp"
 #include "muster/runtime/named_seeds.hpp"
+#include "muster/runtime/node_pages.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -77,13 +78,6 @@ result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& s
   return port;
 }
 
-/// Returns null for an executor of the user's own.
-result<std::shared_ptr<os::socket_poller>> poller_of(actor_system& system) {
-  auto* const pool = dynamic_cast<os::actor_pool*>(&system.kernel()->executor());
-  if (pool == nullptr) return nullptr;
-  return pool->poller();
-}
-
 }  // namespace
 
 result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings) {
@@ -100,8 +94,11 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   if (ice == nullptr) {
     if (auto usable = check_without_ice(*plan); !usable) return fail(std::move(usable).error());
   }
-  const auto poller = poller_of(system);
+  auto* const pool = dynamic_cast<os::actor_pool*>(&system.kernel()->executor());  // null for the user's own executor
+  const auto poller = pool != nullptr ? pool->poller() : nullptr;
   if (!poller) return fail(poller.error());
+  auto pages = open_pages(system, plan->http);
+  if (!pages) return fail(std::move(pages).error());
   auto arbiter_port = connect_arbiter(plan->arbiter);
   if (!arbiter_port) return fail(std::move(arbiter_port).error());
   auto log = std::make_shared<system_log>(system.kernel());
@@ -119,13 +116,17 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   };
   auto first_transport = make_transport();
   if (!first_transport) return fail(std::move(first_transport).error());
-  return try_join(system, std::move(plan->node),
-                  attachment{.over = *std::move(first_transport),
-                             .codecs = std::move(codecs),
-                             .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
-                             .seed = os::entropy_seed(),  // for random numbers; not a seed node
-                             .make_transport = std::move(make_transport),
-                             .arbiter = *std::move(arbiter_port)});
+  auto joined = try_join(system, std::move(plan->node),
+                         attachment{.over = *std::move(first_transport),
+                                    .codecs = std::move(codecs),
+                                    .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
+                                    .seed = os::entropy_seed(),  // for random numbers; not a seed node
+                                    .make_transport = std::move(make_transport),
+                                    .arbiter = *std::move(arbiter_port)});
+  if (!joined) return joined;
+  if (pool != nullptr && plan->slow_turn) pool->set_slow_turn(*plan->slow_turn);
+  if (*pages) serve_pages(system, *joined, *std::move(pages));
+  return joined;
 }
 
 std::shared_ptr<node> join(actor_system& system, join_options settings) {

@@ -67,6 +67,8 @@ struct join_options {
   /// "cluster-" and the cluster's name.
   muster::arbiter::options arbiter{};
   std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
+  /// `http`: where to serve /metrics, /ready, /live and /actors, such as "*:9090". By default nowhere.
+  std::string http{};
 };
 
 /// Makes the system a cluster node. The call returns as soon as the node listens, and the node is usable from

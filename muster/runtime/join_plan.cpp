@@ -253,6 +253,11 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   std::optional<bool> only_from_origin;
   properties.flag("only-from-origin", only_from_origin);
   read_settings(properties, out.node, out.transport_options);
+  std::string http;
+  properties.text("http", http);
+  duration slow_turn{0};
+  properties.time("slow-turn", slow_turn);
+  if (slow_turn != duration{0}) out.slow_turn = slow_turn;
   out.arbiter = std::move(settings.arbiter);
   const auto arbiter_setting = read_arbiter_settings(properties, out.arbiter);
   properties.skip("receptionist.");
@@ -267,6 +272,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   };
   out.transport_options.listen = to_endpoints(option_or_property(settings.listen, listen));
   out.transport_options.published = to_endpoints(option_or_property(settings.published, published));
+  out.http = option_or_property(settings.http, http);
   out.has_default_address = out.transport_options.listen == loopback && out.transport_options.published.empty();
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;

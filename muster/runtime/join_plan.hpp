@@ -27,6 +27,8 @@ struct join_plan {
   std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
   muster::arbiter::options arbiter;
   bool has_default_address{false};  ///< only this machine reaches the node
+  std::string http;
+  std::optional<duration> slow_turn;  ///< for the pool
 };
 
 /// Facts about this process, from which defaults are derived.

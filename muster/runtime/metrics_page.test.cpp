@@ -40,11 +40,13 @@ TEST(metrics_page, has_each_metric_with_its_labels_and_nothing_else) {
   const muster::node program{{}, {.log = nullptr}};
   const entities<counted_item> carts{program.system(), program.cluster(), "cart"};
   ASSERT_TRUE(eventually([&] { return program.cluster()->metrics().find("name=\"cart\"") != std::string::npos; }));
-  std::istringstream served{program.cluster()->metrics()};
+  // The page has one row for all samples of a histogram.
+  std::istringstream served{
+      std::regex_replace(program.cluster()->metrics(), std::regex{R"(_(bucket|sum|count)(?=\{)|,le="[^"]*")"}, "")};
   std::ifstream page{MUSTER_DOCS "/reference/actor-metrics.md"};
 
   // On the page, the values of a label stand between a colon and a semicolon.
-  EXPECT_EQ(metrics_in(page, std::regex{R"(^\| `(\w+)` \|([^|]*))"}, std::regex{R"(:[^;]*|`(\w+)`)"}),
+  EXPECT_EQ(metrics_in(page, std::regex{R"(^\| `(muster_\w+)` \|([^|]*))"}, std::regex{R"(:[^;]*|`(\w+)`)"}),
             metrics_in(served, std::regex{R"(^(?:# TYPE )?(\w+)(.*))"}, std::regex{R"((\w+)=")"}));
 }
 

@@ -28,7 +28,11 @@ std::shared_ptr<actor_executor> make_pool(const node_options& options) {
 struct node::parts {
   parts(muster::cluster::join_options settings, const node_options& wanted)
       : shutdown_timeout{wanted.shutdown_timeout},
-        system{"muster", {.runs_on = make_pool(wanted), .log = wanted.log, .shutdown_timeout = shutdown_timeout}} {
+        system{"muster",
+               {.runs_on = make_pool(wanted),
+                .log = wanted.log,
+                .shutdown_timeout = shutdown_timeout,
+                .hooks = wanted.hooks}} {
     settings.properties.try_emplace("cluster.rejoin", "true");
     const auto options = muster::receptionist::options{}.configuration(settings.properties);
     cluster = muster::cluster::join(system, std::move(settings));

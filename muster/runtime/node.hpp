@@ -20,7 +20,8 @@ struct node_options {
   duration shutdown_timeout{actor_system_options{}.shutdown_timeout};
   /// If true, options that the node does not know stay among the `arguments`, in their order.
   bool leaves_unknown_options{false};
-  std::string help{};  ///< what `--help` adds about the program's own options
+  std::string help{};   ///< what `--help` adds about the program's own options
+  trace_hooks hooks{};  ///< see `actor_system_options::hooks`
 };
 
 /// All that a program needs to be a node of a cluster: threads, an actor system, a membership and a receptionist.

@@ -65,6 +65,8 @@ Runs one node of a cluster.
   --listen HOST:PORT  Where it listens (default: a free port of loopback, which only this machine reaches).
   --seed HOST:PORT    A node of the cluster to join; may be repeated. Without one, this node starts a cluster.
   --config FILE       Read settings from this file. The command line wins over it.
+  --cluster.http=HOST:PORT
+                      Serve /metrics, /ready, /live and /actors there (default: nowhere).
   --cluster.KEY=VALUE Any setting of a node, such as --cluster.name=shop. Likewise --IceSSL.KEY=VALUE for TLS.
   -h, --help          Show this text.
 )",

@@ -39,6 +39,7 @@ spec:
   template:
     metadata:
       labels: {app: leader}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9090"}
     spec:
       serviceAccountName: leader
       securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
@@ -55,8 +56,10 @@ spec:
             - --cluster.seeds=tcp -h leader -p 4070
             - --cluster.arbiter.kind=kubernetes
             - --cluster.arbiter.key=leader
-          ports: [{name: cluster, containerPort: 4070}]
-          readinessProbe: {tcpSocket: {port: 4070}}
+            - --cluster.http=*:9090
+          ports: [{name: cluster, containerPort: 4070}, {name: http, containerPort: 9090}]
+          readinessProbe: {httpGet: {path: /ready, port: 9090}, periodSeconds: 2}
+          livenessProbe: {httpGet: {path: /live, port: 9090}, timeoutSeconds: 5}
           resources:
             requests: {cpu: 50m, memory: 32Mi}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -72,3 +75,7 @@ spec:
     - from:
         - podSelector:
             matchLabels: {app: leader}
+    - from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: monitoring}
+      ports: [{port: 9090}]

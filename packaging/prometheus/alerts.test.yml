@@ -1,4 +1,4 @@
-# For promtool; ./dev check runs it. The grid is healthy for ten minutes, and then has every fault.
+# For promtool; ./dev check runs it. The grid, and then a cluster, is healthy for ten minutes and then has every fault.
 rule_files: [alerts.yml]
 tests:
   - interval: 1m
@@ -36,3 +36,30 @@ tests:
         exp_alerts:
           - exp_labels: {job: g, kind: node_down, severity: warning}
             exp_annotations: {summary: 2 × node_down; run muster status}
+  - interval: 1m
+    input_series:
+      - {series: 'muster_cluster_serves{job="shop",instance="a"}', values: 1x9 0x10}
+      - {series: 'muster_cluster_members{job="shop",instance="a",state="reachable"}', values: 2x20}
+      - {series: 'muster_cluster_members{job="shop",instance="a",state="unreachable"}', values: 0x9 1x10}
+      - {series: 'muster_cluster_hosted_actors{job="shop",instance="a",kind="singleton",name="s"}', values: 1x20}
+      - {series: 'muster_cluster_hosted_actors{job="shop",instance="b",kind="singleton",name="s"}', values: 0x9 1x10}
+      - {series: 'muster_cluster_longest_turn_seconds{job="shop",instance="a"}', values: 0x9 60+60x10}
+      - {series: 'muster_cluster_slow_turns_total{job="shop",instance="a"}', values: 0 1x8 1+1x10}
+      - {series: 'muster_cluster_requests_total{job="shop",name="s",outcome="handled"}', values: 0+100x20}
+      - {series: 'muster_cluster_requests_total{job="shop",name="s",outcome="error"}', values: 0+50x20}
+      - {series: 'muster_cluster_requests_total{job="shop",name="s",outcome="expired"}', values: 0x9 0+20x10}
+      - {series: 'muster_cluster_request_wait_seconds_bucket{job="shop",name="s",le="1"}', values: 0+100x9 950+50x10}
+      - {series: 'muster_cluster_request_wait_seconds_bucket{job="shop",name="s",le="5"}', values: 0+100x20}
+      - {series: 'muster_cluster_request_wait_seconds_bucket{job="shop",name="s",le="+Inf"}', values: 0+100x20}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
+      - eval_time: 19m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MusterNodeDoesNotServe"}', value: 1}
+          - {labels: '{alertname="MusterMemberUnreachable"}', value: 1}
+          - {labels: '{alertname="MusterSingletonNotOnce"}', value: 1}
+          - {labels: '{alertname="MusterHandlerHangs"}', value: 1}
+          - {labels: '{alertname="MusterSlowTurns"}', value: 1}
+          - {labels: '{alertname="MusterRequestsFail"}', value: 1}
+          - {labels: '{alertname="MusterRequestsWait"}', value: 1}

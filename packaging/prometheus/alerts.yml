@@ -1,4 +1,5 @@
-# Alert rules for Muster's registry. Scrape all replicas and agents of a grid in one job.
+# Alert rules for Muster's grid and for clusters of actors. Scrape all replicas and agents of a grid in one job, and all
+# nodes of a cluster in another.
 groups:
   - name: muster
     rules:
@@ -48,3 +49,49 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full; registrations will fail"
+  - name: muster-actors
+    rules:
+      - alert: MusterNodeDoesNotServe
+        expr: muster_cluster_serves == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is not in its cluster, or lacks a majority; read its /ready"
+      - alert: MusterMemberUnreachable
+        expr: max by (job) (muster_cluster_members{state!="reachable"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Members do not reach each other; look for member_unreachable and link_broken in the log
+      - alert: MusterSingletonNotOnce
+        expr: sum by (job, name) (muster_cluster_hosted_actors{kind="singleton"}) != 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The singleton {{ $labels.name }} runs {{ $value }} times"
+      - alert: MusterHandlerHangs
+        expr: muster_cluster_longest_turn_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: "A handler on {{ $labels.instance }} does not return; /actors names it"
+      - alert: MusterSlowTurns
+        expr: increase(muster_cluster_slow_turns_total[10m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "Handlers on {{ $labels.instance }} keep blocking; look for slow_turn in the log"
+      - alert: MusterRequestsFail
+        expr: >-
+          sum by (job, kind, name) (rate(muster_cluster_requests_total{outcome!~"handled|error"}[5m]))
+          / sum by (job, kind, name) (rate(muster_cluster_requests_total[5m])) > 0.05
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests for {{ $labels.name }} are refused, late or cut off"
+      - alert: MusterRequestsWait
+        expr: >-
+          histogram_quantile(0.9, sum by (job, kind, name, le) (rate(muster_cluster_request_wait_seconds_bucket[5m])))
+          > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenth of the requests for {{ $labels.name }} wait for more than a second"

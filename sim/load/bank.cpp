@@ -111,7 +111,7 @@ class bank::account : public actor_of<account_message> {
     co_await audit;
     for (const bool is_payee : {false, true}) {
       const posting step{bank_.checker_.handle_step(host_, "posting"), /*informs_ledger=*/is_payee};
-      auto posted = self.ask(own_branch().accounts.ref(is_payee ? wanted.to : wanted.from), step, step_timeout);
+      auto posted = ask_in_own_trace(self, own_branch().accounts.ref(is_payee ? wanted.to : wanted.from), step);
       co_await posted;
       bank_.checker_.handle_outcome(step.number, posted.outcome());
       if (!posted) co_return handling.finish(posted.error().message);
@@ -123,13 +123,18 @@ class bank::account : public actor_of<account_message> {
     checker::handling handling{bank_.checker_, wanted.number, host_};
     if (!wanted.informs_ledger) co_return handling.finish();
     const job entry{.number = bank_.checker_.handle_step(host_, "ledger entry"), .length = 2ms};
-    auto entered = self.ask(own_branch().ledger.ref(), entry, step_timeout);
+    auto entered = ask_in_own_trace(self, own_branch().ledger.ref(), entry);
     co_await entered;
     bank_.checker_.handle_outcome(entry.number, entered.outcome());
     handling.finish(entered ? "" : entered.error().message);
   }
 
  private:
+  template <typename Ref, typename Step>
+  static awaitable<void> ask_in_own_trace(context& self, const Ref& to, const Step& step) {
+    const trace_scope traced{checker::trace_of(step.number)};
+    return self.ask(to, step, step_timeout);
+  }
   [[nodiscard]] const branch& own_branch() const { return *bank_.branches_.at(&host_); }
 
   bank& bank_;
@@ -191,6 +196,7 @@ void bank::ask(const process& from, target to, std::uint64_t user) {
   const bool is_hashed = to == target::hashed_group || to == target::hashed_path;
   job wanted{.user = fmt::format("user-{}", user), .is_bad = to == target::bad_quote};
   wanted.number = checker_.handle_send(from, name_of(to), is_hashed ? wanted.user : "");
+  const trace_scope traced{checker::trace_of(wanted.number)};
   const auto on_outcome = [this, number = wanted.number, is_bad = wanted.is_bad](result<void> outcome) {
     if (!outcome && defect_ == sabotage::calls_all_safe) outcome.error().has_reached_no_handler = true;
     checker_.handle_outcome(number, is_bad ? result<void>{} : outcome);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "muster/actor/kernel_state.hpp"
+
 namespace muster::sim::load {
 namespace {
 
@@ -15,11 +17,16 @@ checker::handling::handling(checker& checks, std::uint64_t number, const program
 }
 
 checker::handling::~handling() {
-  if (!is_finished_) finish("its coroutine is destroyed");
+  if (!is_finished_) report_end("its coroutine is destroyed");
 }
 
 void checker::handling::finish(std::string_view failure) {
   is_finished_ = true;
+  checker_.check_trace(number_);
+  report_end(failure);
+}
+
+void checker::handling::report_end(std::string_view failure) {
   programs::run_state& run = checker_.run_;
   if (is_killed(host_)) return;
   run.log.line(run.clock.now(), host_.name, "ends request {} {}", number_, failure);
@@ -40,7 +47,16 @@ std::uint64_t checker::handle_step(const programs::process& from, std::string_vi
   return number;
 }
 
+std::optional<trace_context> checker::trace_of(std::uint64_t number) {
+  return number % 3 == 0 ? std::nullopt : std::optional{trace_context{.trace_id = {0, number}, .span_id = number}};
+}
+
+void checker::check_trace(std::uint64_t number) {
+  if (current_trace() != trace_of(number)) run_.report_violation("request {} runs in a wrong trace", number);
+}
+
 void checker::handle_begin(std::uint64_t number, const programs::process& host) {
+  check_trace(number);
   run_.log.line(run_.clock.now(), host.name, "begins request {}", number);
   request& begun = requests_[number];
   if (std::exchange(begun.is_begun, true)) run_.report_violation("request {} is handled twice", number);
@@ -86,6 +102,12 @@ void checker::check_at_end() {
     if (!sent.has_outcome && !is_excused && sent.caller->state == programs::process::lifecycle::running) {
       run_.report_violation("request {} has no outcome", number);
     }
+  }
+}
+
+void checker::check_metrics_at_end(const programs::process& host) {
+  for (const auto* const figures : host.system->kernel()->instruments().figures.all()) {
+    if (figures->queued != 0) run_.report_violation("{} counts queued requests for {}", host.name, figures->name);
   }
 }
 

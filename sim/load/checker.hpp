@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "muster/actor/trace.hpp"
 #include "sim/programs/run_state.hpp"
 
 namespace muster::sim::load {
@@ -16,6 +18,8 @@ namespace muster::sim::load {
 /// 2. A request that is called safe to repeat is never handled.
 /// 3. A hash key has one worker while the members stay the same.
 /// 4. While the cluster is calm, each request is answered.
+/// 5. A handler runs in the trace of its request from its beginning to its end.
+/// 6. When all requests have ended, the metrics of no node count a queued one.
 class checker {
  public:
   /// Lives in a handler from its beginning to its end.
@@ -31,6 +35,8 @@ class checker {
     void finish(std::string_view failure = {});
 
    private:
+    void report_end(std::string_view failure);
+
     checker& checker_;
     const std::uint64_t number_;
     const programs::process& host_;
@@ -45,6 +51,8 @@ class checker {
                                           std::string hash_key = {});
   /// The same for a request that a handler makes.
   [[nodiscard]] std::uint64_t handle_step(const programs::process& from, std::string_view what);
+  /// The sender of a request sets this. Every third request has no trace.
+  [[nodiscard]] static std::optional<trace_context> trace_of(std::uint64_t number);
   void handle_outcome(std::uint64_t number, const result<void>& outcome);
 
   /// Both take `instant_never` while nodes come and go, and the second also during a peak.
@@ -52,6 +60,7 @@ class checker {
   void set_calm_since(instant start) noexcept { calm_since_ = start; }
 
   void check_at_end();
+  void check_metrics_at_end(const programs::process& host);
 
  private:
   struct request {
@@ -66,6 +75,7 @@ class checker {
   };
 
   void handle_begin(std::uint64_t number, const programs::process& host);
+  void check_trace(std::uint64_t number);
   void check_not_both_safe_and_begun(std::uint64_t number);
 
   programs::run_state& run_;

@@ -48,6 +48,7 @@ class director {
     }
     wait(2 * bank::timeout);
     checker_.check_at_end();
+    for (const auto& host : fleet_.current()) checker_.check_metrics_at_end(*host);
   }
 
   [[nodiscard]] bool has_mutual_transfers() const noexcept { return bank_.has_mutual_transfers(); }

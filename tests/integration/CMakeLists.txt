@@ -71,7 +71,7 @@ if(TARGET muster)
     get_filename_component(name ${script} NAME_WE)
     string(REGEX REPLACE "^test_" "" subject ${name})
     set(needs integration_programs)
-    if(subject MATCHES "^(examples|service_sources|console|peers_.*)$")
+    if(subject MATCHES "^(examples|observing|service_sources|console|peers_.*)$")
       list(APPEND needs muster_examples)
     elseif(subject MATCHES "^(install|packages|released_programs|systemd|without_ice)$")
       set(needs installable) # what ./dev run builds

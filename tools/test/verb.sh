@@ -100,6 +100,7 @@ verb_test() {
 
   setup build test
   need_unpacked prometheus prometheus
+  need_unpacked promtool prometheus
   need_unpacked etcd etcd-server
   need_unpacked nginx nginx
   need_unpacked systemd-resolved systemd-resolved systemd/systemd-resolved

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+#include "muster/actor/mailbox.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::actor_kernel {
+
+struct work_figures;
+
+/// The figures of one actor. Only a *measured* actor has any: one that is registered under a key, a singleton or an
+/// entity. The messages of all others cost neither a look at the clock nor an atomic addition. Thread-safe.
+class actor_meter {
+ public:
+  explicit actor_meter(work_figures* shared) noexcept : shared_{shared} {}
+
+  /// The figures that it shares with the other actors of its key or kind, or null if it is not measured.
+  [[nodiscard]] work_figures* shared() const noexcept { return shared_.load(std::memory_order_acquire); }
+  /// Has no effect if the actor is measured already.
+  void measure_as(work_figures& figures) noexcept {
+    work_figures* none = nullptr;
+    shared_.compare_exchange_strong(none, &figures);
+  }
+
+  /// Call it before a message enters the actor's mailbox. `handle_left` must follow.
+  void handle_entering(envelope& item, const cell& owner) {
+    if (shared() != nullptr || item.trace) record_entry(item, owner);
+  }
+  void handle_left(envelope& item) noexcept {
+    if (item.is_counted) record_exit(item);
+  }
+  /// Only the actor's turns call this.
+  void handle_finished(duration time) noexcept {
+    handled_count_.store(handled_count() + 1, std::memory_order_relaxed);
+    handler_time_.store(handler_time() + time, std::memory_order_relaxed);
+  }
+
+  [[nodiscard]] std::uint64_t queued_count() const noexcept { return queued_count_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::uint64_t handled_count() const noexcept { return handled_count_.load(std::memory_order_relaxed); }
+  [[nodiscard]] duration handler_time() const noexcept { return handler_time_.load(std::memory_order_relaxed); }
+
+ private:
+  void record_entry(envelope& item, const cell& owner);
+  void record_exit(envelope& item) noexcept;
+
+  std::atomic<work_figures*> shared_;
+  std::atomic<std::uint64_t> queued_count_{0};
+  std::atomic<std::uint64_t> handled_count_{0};
+  std::atomic<duration> handler_time_{duration{0}};
+};
+
+}  // namespace muster::actor_kernel

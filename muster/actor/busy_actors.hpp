@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "muster/actor/executor_figures.hpp"
+
+namespace muster::actor_kernel {
+
+struct busy_actor {
+  endpoint_ptr actor;
+  std::optional<running_handler> running{};
+  /// Of an actor that is not measured (see `actor_meter`), only the requests that name their reply.
+  std::uint64_t queued_count{0};
+  std::uint64_t handled_count{0};  ///< 0 unless the actor is measured
+  duration handler_time{0};        ///< likewise
+};
+
+/// The actors below /user that have or have had work. Those whose code has held a thread for long come first, then
+/// those with the most queued messages, and then those with the most time in handlers. It waits for no actor.
+[[nodiscard]] std::vector<busy_actor> busiest_actors(kernel_state& kernel, std::size_t count_max);
+
+}  // namespace muster::actor_kernel

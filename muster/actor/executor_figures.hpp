@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "muster/actor/endpoint.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::actor_kernel {
+
+/// An actor whose code holds a thread now.
+struct running_handler {
+  endpoint_ptr actor;          ///< a `cell`
+  std::string_view operation;  ///< the name of a message's type, or words such as "its start"; has static lifetime
+  duration running_for{0};     ///< at least
+};
+
+/// What the threads of an executor do, for all actor systems that share it.
+struct executor_figures {
+  struct lane {
+    std::size_t threads_max{0};
+    std::size_t running_turns{0};
+    std::size_t waiting_turns{0};
+    std::uint64_t started_turns{0};
+  };
+
+  lane shared{};
+  lane blocking{};
+  /// The turns that have blocked a shared thread, so that the pool has added another. `shared` does not count them.
+  std::size_t blocked_turns{0};
+  std::uint64_t slow_turns{0};
+  std::vector<running_handler> handlers{};
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include <boost/smart_ptr/intrusive_ref_counter.hpp>
+
+#include "muster/actor/request_outcome.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster {
+struct handler_span;
+}
+
+namespace muster::actor_kernel {
+
+class cell;
+struct message_type;
+struct work_figures;
+
+/// One run of a handler that is measured or traced. It feeds the metrics, and calls the `trace_hooks`. The handler's
+/// coroutines share it through their `work_context`, so it lasts until the last of them has ended. Only the actor's
+/// turns use it.
+class handler_run final : public boost::intrusive_ref_counter<handler_run, boost::thread_unsafe_counter> {
+ public:
+  struct subject {
+    const message_type& type;
+    work_figures* figures{nullptr};    ///< null if the run is only traced
+    instant queued_at{instant_never};  ///< unknown for a message that has come before its actor was measured
+    instant deadline{instant_never};
+  };
+
+  /// Begins the run in the running code's trace. The hook `on_start` may replace that trace.
+  handler_run(cell& actor, const subject& work);
+  handler_run(const handler_run&) = delete;
+  handler_run& operator=(const handler_run&) = delete;
+  ~handler_run();
+
+  /// Only the first call counts. Without one, the outcome is `handled` or `late`. For a refusal it ends the span, but
+  /// counts nothing; see `instruments::handle_refusal`.
+  void finish(request_outcome outcome) noexcept;
+
+ private:
+  void begin_span(const message_type& type, duration wait_time);
+  template <typename Hook>
+  void call_hook(const Hook& hook) noexcept;
+
+  cell& actor_;
+  work_figures* const figures_;
+  const instant deadline_;
+  instant begun_at_;                    // `instant_never` once the run has finished
+  std::unique_ptr<handler_span> span_;  // null unless there is a trace and a hook
+};
+
+/// The name under which people know a type: for a `call`, that of its request.
+[[nodiscard]] std::string_view shown_name(const message_type& type) noexcept;
+
+}  // namespace muster::actor_kernel

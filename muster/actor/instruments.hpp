@@ -1,0 +1,28 @@
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "muster/actor/overload_log.hpp"
+#include "muster/actor/trace_hooks.hpp"
+#include "muster/actor/work_figures.hpp"
+
+namespace muster::actor_kernel {
+
+/// What an actor system records about its work; see docs/internals/adr/0043. Thread-safe.
+struct instruments {
+  /// No handler will see a message. `receiver` is null for an actor that is not measured, which `path` names then.
+  void handle_refusal(work_figures* receiver, std::string_view path, request_outcome reason) {
+    if (receiver != nullptr) receiver->count(reason);
+    if (reason == request_outcome::stopped) return;
+    if (receiver == nullptr) return overloads.handle_refusal("actor", path, reason);
+    overloads.handle_refusal(to_string(receiver->kind), receiver->name, reason);
+  }
+
+  const std::function<instant()> clock;  ///< see `actor_executor::clock_for_senders`
+  const trace_hooks hooks;
+  overload_log overloads;
+  figure_table figures{};
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,76 @@
+#include "muster/actor/trace.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "muster/base/trim.hpp"
+
+namespace muster {
+namespace {
+
+/// Each x stands for a hexadecimal digit in lower case.
+constexpr std::string_view traceparent_form = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
+
+bool has_form_of_traceparent(std::string_view text) {
+  const auto fits = [](char given, char wanted) {
+    return wanted == '-' ? given == '-' : (given >= '0' && given <= '9') || (given >= 'a' && given <= 'f');
+  };
+  const std::size_t size = traceparent_form.size();
+  if (!std::ranges::equal(text.substr(0, size), traceparent_form, fits) || text.starts_with("ff")) return false;
+  // A later version may add fields.
+  return text.size() == size || (!text.starts_with("00") && text[size] == '-');
+}
+
+std::uint64_t hexadecimal_value(std::string_view digits) {
+  std::uint64_t value = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), value, /*base=*/16);
+  return value;
+}
+
+bool has_ids(const trace_context& context) {
+  return context.span_id != 0 && (context.trace_id[0] != 0 || context.trace_id[1] != 0);
+}
+
+/// The state goes into headers and logs of other programs, so it must not hold a line break.
+std::string_view usable_part(std::string_view state) {
+  if (state.size() > trace_context::state_bytes_max) {
+    const std::size_t last_comma = state.rfind(',', trace_context::state_bytes_max);
+    state = state.substr(0, last_comma == std::string_view::npos ? 0 : last_comma);
+  }
+  const bool is_printable = std::ranges::all_of(state, [](char c) { return (c >= ' ' && c <= '~') || c == '\t'; });
+  return is_printable ? state : std::string_view{};
+}
+
+}  // namespace
+
+result<trace_context> trace_context::parse(std::string_view traceparent, std::string_view tracestate) {
+  const std::string_view text = trim(traceparent, " \t");
+  trace_context out;
+  if (has_form_of_traceparent(text)) {
+    out = {.trace_id = {hexadecimal_value(text.substr(3, 16)), hexadecimal_value(text.substr(19, 16))},
+           .span_id = hexadecimal_value(text.substr(36, 16)),
+           .flags = static_cast<std::uint8_t>(hexadecimal_value(text.substr(53, 2))),
+           .state = std::string{usable_part(trim(tracestate, " \t"))}};
+  }
+  if (has_ids(out)) return out;
+  return fail(errc::invalid_argument,
+              "a traceparent must be 00-TRACE-SPAN-FLAGS, with 32, 16 and 2 hexadecimal digits in lower case, and no "
+              "id may be 0");
+}
+
+std::string trace_context::traceparent() const {
+  return fmt::format("00-{:016x}{:016x}-{:016x}-{:02x}", trace_id[0], trace_id[1], span_id, flags);
+}
+
+std::optional<trace_context> current_trace() {
+  const actor_kernel::trace_ptr& trace = actor_kernel::trace_here();
+  return trace ? std::optional{trace->context} : std::nullopt;
+}
+
+actor_kernel::trace_ptr actor_kernel::share(trace_context context) {
+  if (!has_ids(context)) return nullptr;
+  context.state.resize(usable_part(context.state).size());
+  return new shared_trace{std::move(context)};
+}
+
+}  // namespace muster

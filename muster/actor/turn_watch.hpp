@@ -1,0 +1,93 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/guarded.hpp"
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::actor_kernel {
+
+/// Logs the actors whose code holds a thread for too long, while they still hold it. A thread that hangs cannot report
+/// that, so each thread only notes what it runs, and another one calls `check`. Noting takes no lock and no clock.
+/// Thread-safe.
+class turn_watch {
+ public:
+  /// While it lives, the watch sees the turns of the thread that has made it.
+  class watched_thread {
+   public:
+    explicit watched_thread(turn_watch& watch);
+    watched_thread(const watched_thread&) = delete;
+    watched_thread& operator=(const watched_thread&) = delete;
+    ~watched_thread();
+
+   private:
+    friend class turn_watch;
+
+    turn_watch& watch_;
+    // Only the thread itself writes these.
+    std::atomic<cell*> actor_{nullptr};
+    std::atomic<const message_type*> operation_{nullptr};
+    std::atomic<std::uint64_t> operation_count_{0};
+    // Under the watch's lock: what `check` has last seen, and since when.
+    std::uint64_t seen_count_{0};
+    instant seen_since_{};
+    bool is_slow_{false};
+  };
+
+  /// While it lives, this thread runs code of the actor. It must end before the actor's turn does. It has no effect on
+  /// a thread that is not watched, or for an actor that may run inside another one's turn.
+  class scope {
+   public:
+    scope(cell& actor, const message_type& operation) noexcept;
+    scope(const scope&) = delete;
+    scope& operator=(const scope&) = delete;
+    ~scope() {
+      if (thread_ != nullptr) thread_->actor_.store(nullptr, std::memory_order_release);
+    }
+
+   private:
+    watched_thread* const thread_;
+  };
+
+  /// Within a `scope`, the actor goes on to another operation.
+  static void note_operation(const message_type& operation) noexcept;
+  /// Call it in an actor's last turn. Afterwards the watch no longer uses the actor's address.
+  static void forget_actor() noexcept;
+
+  explicit turn_watch(duration limit) noexcept : limit_{limit} {}
+  void set_limit(duration limit) noexcept { limit_ = limit; }
+
+  /// Returns when to call it again. Only one thread may call it.
+  [[nodiscard]] instant check(instant now);
+  [[nodiscard]] std::vector<running_handler> running_handlers(instant now) const;
+  [[nodiscard]] std::uint64_t slow_count() const noexcept { return slow_count_; }
+
+ private:
+  struct slow_turn {
+    running_handler handler;
+    const watched_thread* thread;  ///< only compared, because it may have ended
+    instant since;
+  };
+
+  /// Call it under the lock.
+  [[nodiscard]] static std::optional<running_handler> handler_of(const watched_thread& thread, instant now);
+  void report_start(slow_turn turn, instant now);
+
+  std::atomic<duration> limit_;
+  std::atomic<std::uint64_t> slow_count_{0};
+  guarded<std::vector<watched_thread*>> threads_;
+
+  // Only `check` uses these.
+  std::vector<slow_turn> logged_;  // those whose end is still to be logged
+  instant window_end_{instant::min()};
+  std::size_t lines_in_window_{0};
+  std::uint64_t left_out_{0};
+};
+
+}  // namespace muster::actor_kernel

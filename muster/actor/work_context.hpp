@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+
+#include "muster/actor/handler_run.hpp"
+#include "muster/actor/request_record.hpp"
+#include "muster/actor/trace.hpp"
+
+namespace muster::actor_kernel {
+
+/// For what the code of an actor runs now. A coroutine keeps the one with which it has begun.
+struct work_context {
+  /// The deadline of the call that the code handles, or `instant_never`.
+  [[nodiscard]] instant deadline() const noexcept { return request ? request->time.deadline : instant_never; }
+  /// The context for a callback that the code arranges. Pass it to `cell::try_continue` before the callback runs.
+  [[nodiscard]] work_context for_later() const noexcept { return {nullptr, generation, ask_depth, trace}; }
+  void finish_run(request_outcome outcome) const noexcept {
+    if (run) run->finish(outcome);
+  }
+
+  request_ptr request{};        ///< null unless the code handles the request of an ask
+  std::uint64_t generation{0};  ///< counts the actor's instances; the code belongs to this one
+  std::uint8_t ask_depth{0};    ///< the `request_record::depth` of the asks that the code makes
+  trace_ptr trace{};            ///< of the messages that the code sends
+  boost::intrusive_ptr<handler_run> run{};
+};
+
+}  // namespace muster::actor_kernel

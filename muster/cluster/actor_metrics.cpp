@@ -1,0 +1,63 @@
+#include "muster/cluster/actor_metrics.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "muster/actor/executor_figures.hpp"
+#include "muster/actor/kernel_state.hpp"
+
+namespace muster::cluster {
+namespace {
+
+using actor_kernel::executor_figures;
+using actor_kernel::work_figures;
+
+void write_requests(metrics_text& out, const std::vector<const work_figures*>& all) {
+  const auto labels = [](const work_figures* figures) {
+    return metric_label("kind", to_string(figures->kind)) + ',' + metric_label("name", figures->name);
+  };
+  out.begin("requests_total", "The messages for a service, a singleton or entities, by what has become of them.");
+  for (const work_figures* const figures : all) {
+    for (std::size_t i = 0; i < request_outcome_names.size(); ++i) {
+      out.sample(labels(figures) + ',' + metric_label("outcome", request_outcome_names[i]),
+                 figures->outcomes[i].load(std::memory_order_relaxed));
+    }
+  }
+  out.begin_histogram("request_wait_seconds", "How long they have waited on this node.");
+  for (const work_figures* const figures : all) out.sample(labels(figures), figures->wait_time);
+  out.begin_histogram("request_handler_seconds", "How long their handlers have taken.");
+  for (const work_figures* const figures : all) out.sample(labels(figures), figures->handler_time);
+  out.begin("queued_requests", "Those that are in mailboxes now.");
+  for (const work_figures* const figures : all) {
+    out.sample(labels(figures), figures->queued.load(std::memory_order_relaxed));
+  }
+}
+
+void write_threads(metrics_text& out, const executor_figures& threads) {
+  const auto of_pools = [&](std::string_view name, std::string_view help, auto field) {
+    out.begin(name, help)
+        .sample(R"(pool="shared")", threads.shared.*field)
+        .sample(R"(pool="blocking")", threads.blocking.*field);
+  };
+  of_pools("threads_max", "How many turns may run at once.", &executor_figures::lane::threads_max);
+  of_pools("running_turns", "The turns that run now.", &executor_figures::lane::running_turns);
+  of_pools("waiting_turns", "The turns that wait for a thread.", &executor_figures::lane::waiting_turns);
+  of_pools("turns_total", "The turns that have begun.", &executor_figures::lane::started_turns);
+  out.begin("blocked_turns", "The turns that block a shared thread, so that the pool has added another.")
+      .sample({}, threads.blocked_turns);
+  out.begin("slow_turns_total", "The turns that have taken longer than cluster.slow-turn.")
+      .sample({}, threads.slow_turns);
+  duration longest{0};
+  for (const auto& handler : threads.handlers) longest = std::max(longest, handler.running_for);
+  out.begin("longest_turn_seconds", "How long the oldest running handler has held its thread.").sample({}, longest);
+}
+
+}  // namespace
+
+void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel) {
+  write_requests(out, kernel.instruments().figures.all());
+  // A node's handle may outlive the system, and with it the executor.
+  write_threads(out, kernel.has_stopped() ? executor_figures{} : kernel.executor().thread_figures());
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "muster/cluster/metrics_text.hpp"
+
+namespace muster::actor_kernel {
+class kernel_state;
+}
+
+namespace muster::cluster {
+
+/// The part of `node::metrics` about an actor system's requests and threads. Internal to this folder.
+void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel);
+
+}  // namespace muster::cluster

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/net/event_loop.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::net {
+
+struct http_page {
+  enum class status : std::uint8_t { ok, bad_request, not_found, method_not_allowed, unavailable };
+
+  status outcome{status::ok};
+  std::string body{};
+  std::string_view content_type{"text/plain; charset=utf-8"};  ///< a literal
+};
+
+/// Answers `GET` and `HEAD` for a few fixed paths, on a thread of its own. It reads only a request's first line, and
+/// closes each connection after one answer. That is all that probes and Prometheus need.
+class page_server {
+ public:
+  /// A further connection ends the oldest one, so callers that hang cannot keep a probe out.
+  static constexpr std::size_t connections_max = 32;
+  static constexpr std::size_t request_bytes_max = std::size_t{16} * 1024;
+  static constexpr std::chrono::seconds connection_timeout{10};
+
+  /// By path. The functions run on the server's thread.
+  using page_map = std::map<std::string, std::function<http_page()>, std::less<>>;
+
+  /// Opens the port at `address`: "HOST:PORT", "[IPv6]:PORT" or "*:PORT". Fails with `invalid_argument`, or with
+  /// `already_exists` if the port is in use.
+  [[nodiscard]] static result<std::unique_ptr<page_server>> open(std::string_view address);
+  page_server(const page_server&) = delete;
+  page_server& operator=(const page_server&) = delete;
+  /// Waits for a page that is being made.
+  ~page_server() { loop_.stop(); }
+
+  [[nodiscard]] int port() const;
+  /// Begins to answer. Call it once.
+  void serve(page_map pages);
+
+ private:
+  struct exchange {
+    os::file_descriptor socket;
+    std::string request{};
+    std::string response{};  ///< empty until the request is complete
+    std::size_t written_bytes{0};
+  };
+
+  explicit page_server(os::file_descriptor listening) noexcept : listening_{std::move(listening)} {}
+
+  // These run on the loop's thread.
+  void accept();
+  void advance(std::uint64_t number);
+  void close(std::uint64_t number);
+  [[nodiscard]] std::string respond(std::string_view request) const;
+
+  const os::file_descriptor listening_;
+  page_map pages_;
+  std::map<std::uint64_t, exchange> exchanges_;  // by the order of their arrival
+  std::uint64_t accepted_count_{0};
+  event_loop loop_;
+};
+
+}  // namespace muster::net

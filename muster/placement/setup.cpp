@@ -1,0 +1,11 @@
+#include "muster/placement/setup.hpp"
+
+#include "muster/actor/kernel_state.hpp"
+
+namespace muster::placement {
+
+void region_setup::record_refusal(request_outcome reason) const {
+  kernel->instruments().handle_refusal(figures, path, reason);
+}
+
+}  // namespace muster::placement

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "muster/actor/actor_system.hpp"
+#include "muster/cluster/node.hpp"
+#include "muster/net/page_server.hpp"
+
+/// What a node serves over HTTP; see docs/reference/actor-metrics.md. Internal to this folder.
+namespace muster::cluster {
+
+/// Returns null if `address` is empty, or if the system serves its pages since an earlier join.
+[[nodiscard]] result<std::unique_ptr<net::page_server>> open_pages(const actor_system& system,
+                                                                   const std::string& address);
+
+/// Serves the pages until the system's own actors stop, so also while the node leaves.
+void serve_pages(actor_system& system, const std::shared_ptr<node>& handle, std::unique_ptr<net::page_server> server);
+
+}  // namespace muster::cluster
