@@ -70,7 +70,7 @@ set(folders
     muster/base muster/config
     muster/actor muster/membership muster/gossip muster/links muster/cluster muster/message muster/receptionist
     muster/placement muster/routing muster/discovery muster/testing muster/os muster/net muster/runtime
-    muster/curl muster/arbiter)
+    muster/curl muster/client muster/arbiter)
 if(TARGET muster_zeroc_ice)
   list(APPEND folders slice)
   if(NOT MUSTER_CORES_ONLY)

@@ -25,7 +25,7 @@ list(REMOVE_ITEM sources ${tests} ${command_lines} ${console_command})
 add_library(muster_apps STATIC ${sources})
 muster_precompile(muster_apps <Ice/Ice.h>)
 target_compile_definitions(muster_apps PUBLIC MUSTER_VERSION="${PROJECT_VERSION}")
-muster_link_folders(muster_apps DEPENDS grid/agent grid/ice grid/local_locator ice/runtime arbiter)
+muster_link_folders(muster_apps DEPENDS grid/agent grid/ice grid/local_locator ice/runtime arbiter client)
 target_link_libraries(muster_apps
     PUBLIC muster_command_lines muster_console_command muster_console_files PRIVATE muster_warnings)
 

@@ -28,6 +28,11 @@ list(REMOVE_ITEM libraries muster_front_end_dns muster_agent muster_local_locato
 add_custom_target(installable)
 add_dependencies(installable ${libraries})
 
+function(muster_install_pc_file module)
+  configure_file(packaging/${module}.pc.in packaging/${module}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/packaging/${module}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+endfunction()
+
 # muster_install_module(<module> <last> [target...]): takes the targets up to <last> from `libraries`, and installs them
 # with their released names and the further targets, and with <module>.pc and <module>-targets.cmake. A program needs
 # only its module's dependencies.
@@ -45,14 +50,15 @@ function(muster_install_module module last)
   endwhile()
   install(TARGETS ${targets} EXPORT ${module}-targets ARCHIVE COMPONENT dev)
   install(EXPORT ${module}-targets NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
-  configure_file(packaging/${module}.pc.in packaging/${module}.pc @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/packaging/${module}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+  muster_install_pc_file(${module})
   return(PROPAGATE libraries)
 endfunction()
 
 muster_install_module(muster-actors muster_runtime)
 if(TARGET muster_arbiter)
+  # muster::arbiter and muster::client need the same libraries, so CMake finds them together.
   muster_install_module(muster-arbiter muster_arbiter)
+  muster_install_pc_file(muster-client)
 else()
   list(REMOVE_ITEM libraries muster_curl)
 endif()

@@ -1,7 +1,10 @@
 // offer: a tiny web server that offers its port as a service, and prints where another service can be reached. It
-// wakes that service if it sleeps. A replica of the registry must be in the cluster; see docs/guide/clusters.md.
+// wakes that service if it sleeps. A line of input stops the server, and Ctrl-D ends the program. See
+// docs/guide/client.md.
 //
-//   example-offer OFFERED FOLLOWED --name anna --seed ...     a line of input stops the server; Ctrl-D ends the program
+//   example-offer OFFERED FOLLOWED                through the agent on this machine
+//   example-offer OFFERED FOLLOWED --seed ...     through replicas of the registry, which are in that seed's cluster
+#include <algorithm>
 #include <array>
 #include <iostream>
 #include <memory>
@@ -11,7 +14,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "examples/print_line.hpp"
-#include "muster/discovery/discovery.hpp"
+#include "muster/client/discovery.hpp"
 #include "muster/muster.hpp"
 
 namespace {
@@ -63,7 +66,10 @@ class web_server : public muster::actor_of<serve_a_while> {
 int main(int argc, char** argv) {
   const muster::node node{argc, argv};
   const auto words = node.arguments().empty() ? std::vector<std::string>{"web"} : node.arguments();
-  const auto services = muster::discovery::start(node.system(), node.receptionist());
+  const bool has_seed =
+      std::any_of(argv, argv + argc, [](std::string_view word) { return word.starts_with("--seed"); });
+  const auto services = has_seed ? muster::discovery::start(node.system(), node.receptionist())
+                                 : muster::discovery::start(node.system(), muster::client::agent{});
 
   const auto server = node.system().spawn<web_server>({.name = "web", .threads = muster::actor_threads::own}, services,
                                                       words.front(), node.name());

@@ -38,7 +38,7 @@ BEGIN {
     # Programs and tests may include everything.
     add_words("apps bench fuzz tests examples", program_folders)
 
-    add_words("os curl arbiter net grid/replication/store grid/daemon grid/daemon/http grid/node/processes", input_and_output)
+    add_words("os curl client arbiter net grid/replication/store grid/daemon grid/daemon/http grid/node/processes", input_and_output)
     add_words("grid/registry/probes grid/front_end grid/front_end/dns/server grid/agent", input_and_output)
 
     # Folders that may use the operating system or Ice's run time.

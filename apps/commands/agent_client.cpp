@@ -1,7 +1,6 @@
 #include "apps/commands/agent_client.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include <boost/json/parse.hpp>
@@ -11,13 +10,13 @@
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/common/property_argument.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/arbiter/http_client.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
-#include "muster/base/trim.hpp"
 #include "muster/base/url.hpp"
+#include "muster/client/agent_link.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/curl/http_client.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/registry/release.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
@@ -25,7 +24,6 @@
 namespace muster::apps {
 namespace {
 
-constexpr std::string_view default_agent_port = "8500";
 constexpr std::chrono::seconds agent_read_timeout{10};
 /// A replica may wait for servers before it answers a change.
 constexpr std::chrono::seconds agent_change_timeout{300};
@@ -35,26 +33,6 @@ constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
 std::chrono::seconds timeout_of(const api::request& asked) {
   if (asked.method == "GET") return agent_read_timeout;
   return api::waits_for_servers(asked.target) ? agent_rollout_timeout : agent_change_timeout;
-}
-
-std::string environment_value(const char* name) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
-  return std::string{trim(value != nullptr ? value : "", " \t\r\n")};
-}
-
-/// Also takes `HOST` and `HOST:PORT`.
-result<std::string> agent_url_of(const config::property_map& properties) {
-  std::string url = config::value_of(properties, config::agent_property);
-  if (url.empty()) url = environment_value("MUSTER_ADDR");
-  if (url.empty()) url = "127.0.0.1";
-  if (url.find('/') == std::string::npos) {
-    url = split_authority(url).port ? "http://" + url : fmt::format("http://{}:{}", url, default_agent_port);
-  }
-  const auto parts = split_url(url);
-  if (parts && !parts->authority.empty() && url.find_first_of("@?# ") == std::string::npos) {
-    return std::string{trim_back(url, "/")};
-  }
-  return fail(errc::invalid_argument, "--agent and MUSTER_ADDR take a URL such as http://127.0.0.1:8500");
 }
 
 std::optional<std::int64_t> loopback_port_of(const std::string& url) {
@@ -78,15 +56,13 @@ bool has_ice_locator(const property_arguments& arguments, const config::property
 }  // namespace
 
 result<agent_client> agent_client::connect(const config::property_map& properties) {
-  const auto url = agent_url_of(properties);
-  if (!url) return fail(url.error());
+  const auto access = client::find_agent({.address = std::string{config::value_of(properties, config::agent_property)}},
+                                         "--agent and MUSTER_ADDR take");
+  if (!access) return fail(access.error());
   agent_client client;
-  client.url_ = *url;
-  client.authority_file_ = environment_value("MUSTER_CACERT");
-  client.token_ = environment_value("MUSTER_TOKEN");
-  if (!std::ranges::all_of(client.token_, [](char c) { return c > ' ' && c <= '~'; })) {
-    return fail(errc::invalid_argument, "MUSTER_TOKEN must be one word of ASCII characters");
-  }
+  client.url_ = access->url;
+  client.authority_file_ = access->ca_file;
+  client.token_ = access->token;
   if (const auto password = config::value_of(properties, "IceGridAdmin.Password"); !password.empty()) {
     const auto user = config::value_of(properties, "IceGridAdmin.Username");
     client.login_ = to_base64(fmt::format("{}:{}", user.empty() ? "muster" : user, password));
@@ -96,9 +72,9 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
   const auto refusal = printable(member_of_answer(*answer, "error"));
   if (answer->status == 200 ? client.peer_.replica.empty() : refusal.empty()) {
     return fail(errc::incompatible, "what answers at {} is not Muster; name the agent with --agent or MUSTER_ADDR",
-                *url);
+                access->url);
   }
-  if (answer->status != 200) return fail(errc::unavailable, "the agent at {} refuses: {}", *url, refusal);
+  if (answer->status != 200) return fail(errc::unavailable, "the agent at {} refuses: {}", access->url, refusal);
   return client;
 }
 
@@ -130,15 +106,15 @@ result<api::response> agent_client::greet() {
 }
 
 result<api::response> agent_client::call(const api::request& asked) const {
-  arbiter::http_call request{.method = asked.method,
-                             .url = url_ + asked.target,
-                             .body = asked.body,
-                             .timeout = timeout_of(asked),
-                             .tls = {.ca_file = authority_file_}};
+  curl::http_call request{.method = asked.method,
+                          .url = url_ + asked.target,
+                          .body = asked.body,
+                          .timeout = timeout_of(asked),
+                          .tls = {.ca_file = authority_file_}};
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
   if (request.timeout == agent_rollout_timeout) request.interruption = silence_.get_token();
-  auto answer = arbiter::call_url(request);
+  auto answer = curl::call_url(request);
   if (!answer) {
     const auto& [code, reason] = answer.error();
     if (code == errc::outcome_unknown) std::stop_source{silence_}.request_stop();

@@ -307,7 +307,7 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   const auto& dns = agent.services.dns;
   const auto listens_everywhere = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
   const auto reachable = [&](const std::string& host) { return listens_everywhere(host) ? "127.0.0.1" : host; };
-  const auto url = "http://" + catalog::authority_of(reachable(agent.http.host), agent.http.port);
+  const auto url = local_url_of(agent);
   std::string out = fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server" : "");
   const auto add = [&](std::string_view label, const std::string& text) {
     out += fmt::format("  {:<9}{}\n", label, text);

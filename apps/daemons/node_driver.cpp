@@ -59,7 +59,8 @@ result<void> node_driver::open() {
   auto host = os::server_host::open(
       {settings_.data_directory, settings_.output_directory, settings_.allows_root, settings_.output_bytes_max,
        /*copier_program=*/"/proc/self/exe", settings_.programs.environment_folder,
-       settings_.agent ? settings_.agent->output_kept_time : std::chrono::seconds{}},
+       settings_.agent ? settings_.agent->output_kept_time : std::chrono::seconds{},
+       settings_.agent ? local_url_of(*settings_.agent) : ""},
       {.done = input_callback(&grid_node::node::handle_action_done),
        .ended = input_callback(&grid_node::node::handle_process_ended),
        .replaced = input_callback(&grid_node::node::handle_process_replaced),

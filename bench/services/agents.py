@@ -16,10 +16,11 @@ DNS = "DNS SRV answers of the agent, 1/s"
 READS = "health/service through the agent, 1/s"
 SEEN_AT_SERVER = "registration seen at the server, ms"
 SEEN_AT_AGENT = "registration seen at the agent, ms"
+SEEN_BY_CLIENT = "the same by muster::client, ms"
 IDLE_MEMORY = "idle agent's memory, MiB"
 FLEET_PROCESSOR = "processor while nothing changes, %"
 TARGETS = {READS: ">= 15", DNS: ">= 10", SEEN_AT_SERVER: "<= 0.25", SEEN_AT_AGENT: "<= 0.25",
-           IDLE_MEMORY: "<= 0.33", FLEET_PROCESSOR: "< 20"}
+           SEEN_BY_CLIENT: "-", IDLE_MEMORY: "<= 0.33", FLEET_PROCESSOR: "< 20"}
 
 IDLE_S = 5
 REGISTRATIONS = 40
@@ -76,12 +77,34 @@ def seen_ms(writer: Side, reader: Side) -> float:
     return statistics.median(times[1:])  # the first one creates the service
 
 
-def measure_pair(program: str) -> Figures:
+def seen_by_client_ms(writer: Side, reader: Side, follower: str) -> float:
+    """Like `seen_ms`, but until the callback of examples/follow.cpp has printed the registration."""
+    times = []
+    with (contextlib.closing(http.client.HTTPConnection("127.0.0.1", writer.port, timeout=60)) as program,
+          subprocess.Popen([follower, "follower", "1", "followed"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                           env={"MUSTER_ADDR": f"127.0.0.1:{reader.port}"}) as watcher):
+        assert watcher.stdout is not None
+        program.connect()
+        for number in range(REGISTRATIONS + 1):
+            body = json.dumps({"ID": f"f{number}", "Name": "followed", "Port": 8080}).encode()
+            time.sleep(0.05)  # until the query blocks
+            start = time.monotonic()
+            program.request("PUT", "/v1/agent/service/register", body)
+            while f"has {number + 1}:".encode() not in (line := watcher.stdout.readline()):
+                assert line, "the follower has ended"
+            times.append(1000 * (time.monotonic() - start))
+            with program.getresponse() as registered:
+                assert registered.status == 200, registered.read()
+                registered.read()
+    return statistics.median(times[1:])
+
+
+def measure_pair(program: str, follower: str) -> Figures:
     with started_agent(program) as (server, port), started_agent(program, port) as (agent, _):
         wait_until(lambda: len(agent.get("catalog/nodes")) == 2, "both nodes are listed")
         time.sleep(IDLE_S)
         figures = {IDLE_MEMORY: agent.resident_mib(), SEEN_AT_SERVER: seen_ms(agent, server),
-                   SEEN_AT_AGENT: seen_ms(server, agent)}
+                   SEEN_AT_AGENT: seen_ms(server, agent), SEEN_BY_CLIENT: seen_by_client_ms(server, agent, follower)}
         # The instances belong to the other machine, as most do in a real grid.
         server.register(2000)
         wait_until(lambda: all(len(agent.get(f"health/service/s{number}")) == 10 for number in range(200)),

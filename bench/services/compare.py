@@ -58,7 +58,8 @@ def compare_registries(muster: str, consul: str, round_count: int) -> dict[str, 
 
 
 def compare_agents(muster: str, consul: str, fleet_program: str, round_count: int) -> dict[str, object]:
-    rounds = [[measure_pair(muster), measure_pair(consul)] for _ in range(round_count)]
+    follower = str(Path(muster).with_name("example-follow"))
+    rounds = [[measure_pair(muster, follower), measure_pair(consul, follower)] for _ in range(round_count)]
     print(f"\n{'A server and one agent':40}{'Muster':>10}{'Consul':>10}{'ratio':>8}{'target':>10}")
     for name in rounds[0][0]:
         ours, theirs, ratio = medians(rounds, name)

@@ -2,12 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <stdexcept>
 #include <string>
-#include <utility>
 
 #include "muster/actor/supervision.hpp"
-#include "muster/base/error.hpp"
+#include "muster/base/refused.hpp"
 
 namespace muster {
 
@@ -57,16 +55,6 @@ struct spawn_options {
   /// finishes one request before it begins the next. A higher value lets requests *interleave*.
   std::uint32_t coroutines_max{1};
   shedding sheds{shedding::early};
-};
-
-/// Thrown by `spawn` and by the constructor of `actor_system`. `try_spawn` returns the same error as a result.
-class refused : public std::runtime_error {
- public:
-  explicit refused(error cause) : std::runtime_error{cause.message}, cause_{std::move(cause)} {}
-  [[nodiscard]] const error& cause() const noexcept { return cause_; }
-
- private:
-  error cause_;
 };
 
 }  // namespace muster

@@ -1,7 +1,5 @@
 #include "muster/arbiter/connect.hpp"
 
-#include <openssl/crypto.h>
-
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -84,7 +82,6 @@ class threaded_port final : public port {
 result<std::unique_ptr<port>> connect(const options& settings) {
   const auto complete = complete_options(settings, this_pod());
   if (!complete) return fail(complete.error());
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // the port of a static actor system outlives `exit`'s handlers
   std::vector<std::unique_ptr<http_client>> clients;
   for (const auto& url : complete->endpoints) {
     auto client = make_http_client(*parse_endpoint(url), *complete);

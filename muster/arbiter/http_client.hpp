@@ -1,66 +1,27 @@
 #pragma once
 
-#include <chrono>
 #include <cstddef>
-#include <map>
 #include <memory>
-#include <stop_token>
-#include <string>
+#include <utility>
 
 #include "muster/arbiter/settings.hpp"
-#include "muster/base/instant.hpp"
-#include "muster/base/result.hpp"
+#include "muster/curl/http_client.hpp"
 
 namespace muster::arbiter {
 
-struct http_request {
-  std::string method;
-  std::string target;
-  std::string body{};  ///< JSON, or empty
-  std::map<std::string, std::string> headers{};
-};
+using curl::call_url;
+using curl::http_call;
+using curl::http_client;
+using curl::http_request;
+using curl::http_response;
+using curl::http_tls_files;
 
-struct http_response {
-  unsigned status{};
-  std::string body;
-  std::map<std::string, std::string> headers{};  ///< the first value of each name, which is in lower case
-};
-
-/// A blocking client of one HTTP server, for one thread. It keeps its connection open between requests.
-class http_client {
- public:
-  virtual ~http_client() = default;
-
-  /// Sends the request at most once. Fails with `unavailable` if it has sent nothing, or else with `outcome_unknown`.
-  [[nodiscard]] virtual result<http_response> send(const http_request& outgoing, instant deadline) = 0;
-  /// Makes the current and all later requests fail at once. Any thread may call this.
-  virtual void interrupt() = 0;
-};
-
-/// Fails with `invalid_argument` if it cannot use a TLS file of `settings`. Each new connection reads the files again.
-[[nodiscard]] result<std::unique_ptr<http_client>> make_http_client(endpoint server, const options& settings);
-
-/// Paths of PEM files.
-struct http_tls_files {
-  std::string ca_file{};    ///< if empty, the system's authorities are trusted
-  std::string cert_file{};  ///< if empty, the client shows no certificate
-  std::string key_file{};
-};
-
-struct http_call {
-  std::string method{"GET"};
-  std::string url{};  ///< `http://` or `https://`, without a login
-  std::map<std::string, std::string> headers{};
-  std::string body{};  ///< JSON, unless `headers` has a `Content-Type`
-  duration timeout{std::chrono::seconds{10}};
-  http_tls_files tls{};
-  std::size_t response_bytes_max{256 * 1024 * 1024};
-  std::stop_token interruption{};  ///< makes the call fail at once
-};
-
-/// Makes one request on a connection of its own, and blocks until the whole answer is there. It uses no proxy and
-/// follows no redirect. Fails with `invalid_argument` for a malformed URL or an unusable file, or else like
-/// `http_client::send`. The message of a failure does not name the server.
-[[nodiscard]] result<http_response> call_url(const http_call& call);
+/// Fails with `invalid_argument` if it cannot use a TLS file of `settings`.
+[[nodiscard]] inline result<std::unique_ptr<http_client>> make_http_client(endpoint server, const options& settings) {
+  return curl::make_http_client({.server = std::move(server),
+                                 .tls = {settings.ca_file, settings.cert_file, settings.key_file},
+                                 .owner = "the arbiter's",
+                                 .response_bytes_max = std::size_t{1024} * 1024});
+}
 
 }  // namespace muster::arbiter

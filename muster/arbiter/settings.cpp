@@ -109,16 +109,9 @@ result<endpoint> parse_endpoint(std::string_view url) {
       fail(errc::invalid_argument, "the arbiter's endpoint '{}' must be http://host:port or https://host:port", url);
   const auto parts = split_url(url);
   if (!parts || (!parts->target.empty() && parts->target != "/") || !parts->fragment.empty()) return malformed;
-  const auto authority = split_authority(parts->authority);
-  const auto port_number = config::parse_integer(authority.port.value_or("")).value_or(0);
-  const auto host = authority.host;
-  const bool is_ipv6 = authority.has_brackets;
-  const bool is_host = !host.empty() && std::ranges::all_of(host, [&](unsigned char letter) {
-    return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '_' || (is_ipv6 && letter == ':');
-  });
-  if (!is_host || port_number < 1 || port_number > 65535) return malformed;
-  return endpoint{parts->has_tls, std::string{parts->authority}, std::string{host},
-                  static_cast<std::uint16_t>(port_number)};
+  auto server = curl::endpoint_of(url);
+  if (!server || !split_authority(parts->authority).port) return malformed;
+  return *std::move(server);
 }
 
 pod_environment this_pod() {

@@ -6,16 +6,13 @@
 
 #include "muster/base/result.hpp"
 #include "muster/config/arbiter_options.hpp"
+#include "muster/curl/http_client.hpp"
 
 namespace muster::arbiter {
 
-struct endpoint {
-  bool has_tls{};
-  std::string authority;  ///< host and port, as in the URL
-  std::string host;       ///< without the brackets of an IPv6 address
-  std::uint16_t port{};
-};
+using curl::endpoint;
 
+/// Takes only a scheme, a host and a port.
 [[nodiscard]] result<endpoint> parse_endpoint(std::string_view url);
 
 /// What Kubernetes tells each of its containers.

@@ -67,8 +67,7 @@ void agent::handle(context& self, agent_call& call) {
 
 void agent::add_offer(context& self, agent_call& call) {
   const auto is_replaced = [&](const auto& known) {
-    return known.first == call.user && known.second.name == call.instance.name && known.second.id == call.instance.id &&
-           (!call.instance.id.empty() || known.second.port == call.instance.port);
+    return known.first == call.user && replaces(call.instance, known.second);
   };
   auto total = encoded_bytes_of(call.instance);
   for (const auto& known : offers_) total += is_replaced(known) ? 0 : encoded_bytes_of(known.second);

@@ -25,6 +25,11 @@ struct agent_call {
   actor_ref<service_listing> subscriber{};
 };
 
+/// Whether an owner's offer `next` takes the place of its offer `known`.
+[[nodiscard]] inline bool replaces(const service_instance& next, const service_instance& known) noexcept {
+  return known.name == next.name && known.id == next.id && (!next.id.empty() || known.port == next.port);
+}
+
 using agent_message = std::variant<agent_call, listing<agent_state>, offers_wanted, listing_part>;
 
 /// Tells every gateway what this program offers, and asks one of them for the services that it follows.

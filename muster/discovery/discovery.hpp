@@ -8,8 +8,8 @@
 #include "muster/base/service_instance.hpp"
 #include "muster/receptionist/receptionist.hpp"
 
-/// Offers ports to the grid's services, and follows any of them, through the replicas that have joined this cluster.
-/// See docs/guide/clusters.md.
+/// Offers ports to the grid's services, and follows any of them, through the agent (muster/client/discovery.hpp) or
+/// through replicas that have joined this cluster. See docs/guide/client.md.
 namespace muster::discovery {
 
 /// The passing instances of a service, of all sources, sorted by id.
@@ -25,18 +25,19 @@ class handle {
  public:
   explicit handle(any_ref agent) : agent_{std::move(agent)} {}
 
-  /// Lists `instance` for as long as `owner` lives. Its default address is this node's, and its default id is
-  /// `NODE:PORT`. It replaces the owner's offer of the same name and id. Fails with `invalid_argument`.
+  /// Lists `instance` for as long as `owner` lives. Through replicas, its default address is this node's, and its
+  /// default id is `NODE:PORT`. It replaces the owner's offer of the same name and id. Fails with `invalid_argument`.
   [[nodiscard]] result<void> try_offer(const any_ref& owner, service_instance instance) const;
   /// Like `try_offer`, but throws `refused`.
   void offer(const any_ref& owner, service_instance instance) const;
   /// Ends the owner's offers for a service early.
   void withdraw(const any_ref& owner, std::string_view name) const;
 
-  /// Sends a listing as soon as a replica answers, and after each change, until `subscriber` stops. A slow subscriber
-  /// gets only the newest. While no replica is reachable, the last listing stands. Throws `refused` for a bad name.
+  /// Sends a listing as soon as the agent or a replica answers, and after each change, until `subscriber` stops. A slow
+  /// subscriber gets only the newest. While none is reachable, the last listing stands. Throws `refused` for a bad
+  /// name.
   void subscribe(std::string_view name, const actor_ref<service_listing>& subscriber) const;
-  /// Like `subscribe`. If the service starts on demand and has no passing instance, a replica also starts one, and
+  /// Like `subscribe`. If the service starts on demand and has no passing instance, the grid also starts one, and
   /// tries again until a listing has an instance. It does not keep the service awake afterwards.
   void wake(std::string_view name, const actor_ref<service_listing>& subscriber) const;
   void unsubscribe(std::string_view name, const any_ref& subscriber) const;
@@ -45,8 +46,8 @@ class handle {
   any_ref agent_;
 };
 
-/// Starts the system's agent at /system/cluster/discovery, or returns the handle of the running one. Throws `refused`
-/// if the system is stopping.
+/// Returns a handle that works through the replicas in this cluster. A second call returns the same one. Throws
+/// `refused` if the system is stopping.
 handle start(actor_system& system, const receptionist::handle& keys);
 
 }  // namespace muster::discovery

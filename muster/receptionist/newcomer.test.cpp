@@ -37,6 +37,7 @@ std::string numbered_node_name(std::size_t number) { return "N" + std::to_string
 void expect_all_greetings(std::uint64_t seed, std::size_t founders, std::size_t newcomers, bool in_order,
                           std::size_t nodes_per_host = 1) {
   receptionists nodes{seed};
+  nodes.cluster.settings.gossip.push_peers_max = 64;
   nodes.cluster.network.link_faults.in_order = in_order;
   nodes.cluster.network.link_faults.delay_max = milliseconds{5};
   std::map<std::string, greeter> greeters;
@@ -89,7 +90,7 @@ TEST(nodes_that_start_together, lose_no_greeting) {
 }
 
 TEST(nodes_that_start_together, lose_no_greeting_among_two_hundred) {
-  // Both values of `newcomers` exceed `gossip::options::push_peers_max`, so a node sends its registrations to only a
+  // Both values of `newcomers` exceed the test's `push_peers_max`, so a node sends its registrations to only a
   // few peers, which relay them to the rest.
   constexpr std::size_t newcomers = tests::sanitized ? 70 : 200;
   constexpr std::size_t nodes_per_host = newcomers / 5;

@@ -13,9 +13,9 @@
 #include <fmt/chrono.h>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/os/actor_pool.hpp"
 #include "muster/receptionist/options.hpp"
 #include "muster/runtime/join_plan.hpp"
-#include "muster/os/actor_pool.hpp"
 
 namespace muster::cluster {
 namespace {

@@ -19,6 +19,7 @@
 #include "muster/runtime/join_plan.hpp"
 #include "muster/runtime/named_seeds.hpp"
 #include "muster/runtime/node_pages.hpp"
+#include "muster/runtime/service_seeds.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -34,14 +35,10 @@ class system_log final : public event_log {
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
-constexpr std::string_view loopback_remedy =
-    "is on another machine, but this node listens only on loopback, where no answer can reach it; set --listen "
-    "(cluster.listen) to an address of this machine";
-
-/// Fails if the node could never join. A seed with a name is checked when it is resolved.
+/// Fails if the node could never join. A seed with a name or a service is checked when it is resolved.
 result<void> check_seeds_can_answer(const join_plan& plan) {
   const auto is_elsewhere = [](const std::string& seed) {
-    return !os::may_be_own_address(*config::parse_endpoints(seed).value().front().host);
+    return !is_service_seed(seed) && !os::may_be_own_address(*config::parse_endpoints(seed).value().front().host);
   };
   const auto& seeds = plan.node.seeds;
   if (!plan.has_default_address || seeds.empty() || !std::ranges::all_of(seeds, is_elsewhere)) return {};
@@ -106,13 +103,18 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
     codecs = message::inbound_messages(ice != nullptr ? ice->make_streams(plan->transport_options.properties, log)
                                                       : nullptr);
   }
-  auto make_transport = [log, ice, readers = *poller, options = std::move(plan->transport_options),
-                         names = plan->seed_names,
+  result<listed_seeds::source> listed;
+  if (!plan->seed_service.empty()) listed = follow_service_seed(system, *plan, log);
+  if (!listed) return fail(std::move(listed).error());
+  auto make_transport = [log, ice, listed = *std::move(listed), readers = *poller,
+                         options = std::move(plan->transport_options), names = plan->seed_names,
                          look_up = make_lookup(*plan, log)]() -> result<std::shared_ptr<transport>> {
     auto made = ice != nullptr ? ice->make_transport(options, *log, readers)
                                : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
     if (!made) return fail(std::move(made).error());
-    return std::make_shared<named_seeds>(log, *std::move(made), names, look_up);
+    auto named = std::make_shared<named_seeds>(log, *std::move(made), names, look_up);
+    if (listed.seed.empty()) return named;
+    return std::make_shared<listed_seeds>(std::move(named), listed);
   };
   auto first_transport = make_transport();
   if (!first_transport) return fail(std::move(first_transport).error());

@@ -35,7 +35,8 @@ struct join_options {
   /// The endpoints at which other nodes reach this one, if they differ from `listen` (`published`).
   std::string published{};
   /// Endpoints of nodes to join (`seeds`, comma-separated). They may include this node. A host name stands for all its
-  /// addresses and is resolved at each attempt to join. Without seeds the node starts a new cluster.
+  /// addresses and is resolved at each attempt to join. `service:NAME` stands for the instances that the agent lists
+  /// under NAME, and needs muster::client. Without seeds the node starts a new cluster.
   std::vector<std::string> seeds{};
   /// A file with more seeds, one per line; # starts a comment (`seeds-file`).
   std::string seeds_file{};

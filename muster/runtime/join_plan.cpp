@@ -10,7 +10,9 @@
 #include <fmt/ranges.h>
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/base/control_characters.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/base/service_instance.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/config/endpoint_text.hpp"
@@ -80,6 +82,35 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& pla
     plan.node.seeds.push_back(std::move(address));
   }
   return {};
+}
+
+result<void> add_service_seed(const std::string& seed, join_plan& plan) {
+  const auto name = seed.substr(service_seed_prefix.size());
+  if (auto valid = check_limits({name}); !valid) {
+    return fail(errc::invalid_argument, "the seed '{}': {}", printable(seed), valid.error().message);
+  }
+  if (name == plan.seed_service) return {};
+  if (!plan.seed_service.empty()) {
+    return fail(errc::invalid_argument, "the seeds name the services '{}' and '{}'; give all nodes the same one",
+                plan.seed_service, name);
+  }
+  plan.seed_service = name;
+  plan.node.seeds.push_back(seed);
+  // The list arrives at any moment, and reading it costs nothing.
+  auto& retry = plan.node.membership;
+  if (retry.join_retry_max == membership::options{}.join_retry_max) {
+    retry.join_retry_max = std::max<duration>(retry.join_retry_min, std::chrono::seconds{1});
+  }
+  return {};
+}
+
+result<void> check_majority_can_be_counted(const join_plan& plan) {
+  if (plan.seed_service.empty() || !plan.node.membership.keep_majority || !plan.arbiter.kind.empty()) return {};
+  return fail(
+      errc::invalid_argument,
+      "cluster.keep-majority needs a known number of nodes, which the seed '{}{}' does not give, so both sides "
+      "of a partition could have a majority; set an arbiter (cluster.arbiter.kind), or name the seeds' addresses",
+      service_seed_prefix, plan.seed_service);
 }
 
 void read_settings(config::property_reader& reader, options& node, net::transport_options& transport) {
@@ -232,6 +263,12 @@ result<void> check_dependent_settings(const options& node) {
 
 }  // namespace
 
+bool is_service_seed(std::string_view seed) noexcept {
+  if (!seed.starts_with(service_seed_prefix)) return false;
+  const auto name = seed.substr(service_seed_prefix.size());
+  return name.empty() || name.find_first_not_of("0123456789") != std::string_view::npos;
+}
+
 result<join_plan> plan_join(join_options settings, const joining_process& process) {
   join_plan out;
   out.node = std::move(settings.more);  // the base values; properties and the other fields of `settings` override them
@@ -315,8 +352,10 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     std::ranges::move(*file_seeds, std::back_inserter(all_seeds));
   }
   for (const auto& seed : all_seeds) {
-    if (auto added = add_seed(to_endpoints(seed), is_encrypted, out); !added) return fail(std::move(added).error());
+    auto added = is_service_seed(seed) ? add_service_seed(seed, out) : add_seed(to_endpoints(seed), is_encrypted, out);
+    if (!added) return fail(std::move(added).error());
   }
+  if (auto valid = check_majority_can_be_counted(out); !valid) return fail(std::move(valid).error());
   if (auto valid = check_dependent_settings(out.node); !valid) return fail(std::move(valid).error());
   if (auto valid = complete_arbiter_settings(out, arbiter_setting); !valid) return fail(std::move(valid).error());
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "muster/base/result.hpp"
@@ -20,11 +21,22 @@ struct seed_name {
   friend bool operator==(const seed_name&, const seed_name&) = default;
 };
 
+inline constexpr std::string_view service_seed_prefix = "service:";
+
+/// Ends a sentence about a seed.
+inline constexpr std::string_view loopback_remedy =
+    "is on another machine, but this node listens only on loopback, where no answer can reach it; set --listen "
+    "(cluster.listen) to an address of this machine";
+
+/// Whether the seed has the form `service:NAME`. With a number for NAME, it is a host and a port.
+[[nodiscard]] bool is_service_seed(std::string_view seed) noexcept;
+
 /// The final settings of a node and its transport. Internal to this folder.
 struct join_plan {
   options node;
   net::transport_options transport_options;
   std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
+  std::string seed_service;           ///< the NAME of the seed `service:NAME`, or empty
   muster::arbiter::options arbiter;
   bool has_default_address{false};  ///< only this machine reaches the node
   std::string http;

@@ -29,6 +29,23 @@ TEST(join_plan, defaults_to_a_new_cluster_on_the_loopback_address) {
   EXPECT_TRUE(validate(plan->node)) << validate(plan->node).error().message;
 }
 
+TEST(join_plan, takes_one_service_as_a_seed_and_a_host_of_that_name_as_before) {
+  const auto plan = plan_join({.seeds = {"service:shop", "service:4070", "service:shop"}}, shop_process);
+  ASSERT_TRUE(plan) << plan.error().message;
+  EXPECT_EQ(plan->seed_service, "shop");
+  EXPECT_EQ(plan->node.seeds, (std::vector<std::string>{"service:shop", "tcp -h service -p 4070"}));
+  EXPECT_EQ(error_for({.seeds = {"service:"}}), "the seed 'service:': a service needs a name");
+  EXPECT_EQ(error_for({.seeds = {"service:a", "service:b"}}),
+            "the seeds name the services 'a' and 'b'; give all nodes the same one");
+}
+
+TEST(join_plan, refuses_a_majority_of_a_services_instances_without_an_arbiter) {
+  join_options settings{.seeds = {"service:shop"}, .keep_majority = true};
+  EXPECT_TRUE(error_for(settings).starts_with("cluster.keep-majority needs a known number of nodes"));
+  settings.arbiter.kind = "etcd";
+  EXPECT_EQ(error_for(settings), "");
+}
+
 TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   join_options settings;
   settings.properties = {{"cluster.node-name", "from-property"},

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "muster/config/endpoint_text.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/entropy.hpp"
 #include "muster/os/stop_request.hpp"
@@ -86,6 +87,10 @@ node::~node() = default;
 
 std::string node::name() const { return cluster()->self().name; }
 const std::string& node::address() const noexcept { return cluster()->address(); }
+std::uint16_t node::port() const {
+  const auto endpoints = config::parse_endpoints(address(), config::cluster_transports);
+  return static_cast<std::uint16_t>(std::stoi(endpoints.value().front().port));
+}
 const std::vector<std::string>& node::arguments() const noexcept { return parts_->words; }
 void node::stop() const noexcept { parts_->stop.make(); }
 

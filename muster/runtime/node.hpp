@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -51,6 +52,8 @@ class node : public service_host {
   [[nodiscard]] std::string name() const;
   /// What other nodes take as `--seed`.
   [[nodiscard]] const std::string& address() const noexcept;
+  /// The port of that address, for a program that registers itself as its cluster's seed.
+  [[nodiscard]] std::uint16_t port() const;
   /// The words of the command line that are no options, and all after `--`. See `leaves_unknown_options`.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 

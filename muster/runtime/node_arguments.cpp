@@ -64,6 +64,7 @@ Runs one node of a cluster.
   --name NAME         This node's name, unique in the cluster (default: the host's name with a random suffix).
   --listen HOST:PORT  Where it listens (default: a free port of loopback, which only this machine reaches).
   --seed HOST:PORT    A node of the cluster to join; may be repeated. Without one, this node starts a cluster.
+  --seed service:NAME The nodes that the agent on this machine lists under NAME.
   --config FILE       Read settings from this file. The command line wins over it.
   --cluster.http=HOST:PORT
                       Serve /metrics, /ready, /live and /actors there (default: nowhere).

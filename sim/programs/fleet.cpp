@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "muster/cluster/listed_seeds.hpp"
 #include "muster/testing/attach.hpp"
 
 namespace muster::sim::programs {
@@ -50,6 +51,10 @@ process* fleet::start(char place, const std::string& name) {
   process& started = run_.processes.emplace_back();
   started.place = place;
   started.name = name;
+  // Nodes that do not know of each other form clusters apart, which only an arbiter makes harmless.
+  if (run_.has_listed_seeds && run_.has_arbiter()) {
+    started.listed_from = run_.clock.now() + std::chrono::milliseconds{run_.random.below(4000)};
+  }
   started.executor = std::make_shared<process_executor>(run_.clock, run_.random());
   started.log = std::make_unique<traced_log>(run_, started);
   started.system =
@@ -73,8 +78,27 @@ void fleet::join(process& target) {
   settings.membership.removal_timeout = removal_timeout;
   settings.membership.heal_interval = std::chrono::seconds{1};
   auto dependencies = attach(network_, target.name, run_.clock.now(), run_.random());
+  if (run_.has_listed_seeds) {
+    const cluster::listed_seeds::source agent{
+        .seed = "service:sim",
+        .list = [this](const std::string& own_address) { return instances_for(own_address); },
+        .names_of = [](const std::string& address) { return std::vector{address}; }};
+    const auto wrap = [agent](auto inner) { return std::make_shared<cluster::listed_seeds>(std::move(inner), agent); };
+    settings.seeds = {agent.seed};
+    settings.membership.join_retry_max = std::chrono::seconds{1};
+    dependencies.over = wrap(dependencies.over);
+    dependencies.make_transport = [wrap, make = dependencies.make_transport] { return wrap(*make()); };
+  }
   dependencies.arbiter = workload_.arbiter_of(target);
   target.node = cluster::join(*target.system, std::move(settings), std::move(dependencies));
+}
+
+std::vector<std::string> fleet::instances_for(const std::string& viewer) const {
+  std::vector<std::string> out;
+  for (const process& known : run_.processes) {
+    if (known.name == viewer || known.listed_from <= run_.clock.now()) out.push_back(known.name);
+  }
+  return out;
 }
 
 void fleet::stop(process& target) {

@@ -43,6 +43,8 @@ class fleet {
   [[nodiscard]] std::string seed_of(char place) const;
   [[nodiscard]] process* start(char place, const std::string& name);
   void join(process& target);
+  /// What the agent of `viewer` lists. Machines that are gone stay in it.
+  [[nodiscard]] std::vector<std::string> instances_for(const std::string& viewer) const;
 
   run_state& run_;
   workload& workload_;

@@ -265,15 +265,17 @@ run_outcome run_cluster(std::uint64_t seed, const seed_options& options,
   state.has_pods = state.random.chance(1, 2);
   if (state.random.chance(1, 2)) state.bytes_per_second = 2'000'000;
   const auto work = make_workload(state);
+  state.has_listed_seeds = seed % 3 == 0 && (!state.keeps_majority || state.has_arbiter());
   fault_injector injector{state, *work};
   injector.run_episodes(options.is_long ? 18 : 3);
 
   run_outcome out;
   out.seed = seed;
   out.scenario =
-      fmt::format("{} {}, {} keep_majority{}{}{}", state.node_count, state.has_pods ? "pods" : "nodes",
+      fmt::format("{} {}, {} keep_majority{}{}{}{}", state.node_count, state.has_pods ? "pods" : "nodes",
                   state.keeps_majority ? "with" : "without", state.rejoins ? ", with rejoin" : "",
-                  state.has_arbiter() ? ", with an arbiter" : "", state.bytes_per_second != 0 ? ", on slow lines" : "");
+                  state.has_arbiter() ? ", with an arbiter" : "", state.bytes_per_second != 0 ? ", on slow lines" : "",
+                  state.has_listed_seeds ? ", with seeds from the agent" : "");
   out.work_done = state.work_done;
   finish_outcome(out, state.violation, state.clock, state.log);
   return out;

@@ -26,6 +26,7 @@ struct process {
   char place{'A'};   ///< which of the nodes it is, from 'A' on
   std::string name;  ///< also its address: "A", or "A2" for the first replacement of a machine
   lifecycle state{lifecycle::running};
+  instant listed_from{};  ///< when the agents of other machines learn of it
   std::shared_ptr<process_executor> executor;
   std::unique_ptr<event_log> log;
   std::unique_ptr<actor_system> system;
@@ -40,6 +41,7 @@ struct run_state {
   bool keeps_majority{false};      ///< the value of the nodes' option `keep_majority`
   bool rejoins{false};             ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
   bool has_pods{false};            ///< the seeds are DNS names, and a machine's replacement has a new name and address
+  bool has_listed_seeds{false};    ///< the only seed is a service, whose instances an agent lists
   bool has_links{true};            ///< the value of the nodes' option `has_links`
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   duration arbiter_lease{0};       ///< 0 without an arbiter

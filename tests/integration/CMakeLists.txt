@@ -41,7 +41,7 @@ endforeach()
 file(GLOB member_sources CONFIGURE_DEPENDS member/*.cpp)
 add_executable(test_member ${member_sources})
 muster_compile_together(test_member)
-target_link_libraries(test_member PRIVATE muster_warnings muster_runtime muster_arbiter)
+target_link_libraries(test_member PRIVATE muster_warnings muster_runtime muster_arbiter muster_client)
 target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 
 # A program that calls an arbiter's port. support/arbiter_test.py starts it.
@@ -71,7 +71,7 @@ if(TARGET muster)
     get_filename_component(name ${script} NAME_WE)
     string(REGEX REPLACE "^test_" "" subject ${name})
     set(needs integration_programs)
-    if(subject MATCHES "^(examples|observing|service_sources|console|peers_.*)$")
+    if(subject MATCHES "^(examples|observing|client|service_seeds|service_sources|console|peers_.*)$")
       list(APPEND needs muster_examples)
     elseif(subject MATCHES "^(install|packages|released_programs|systemd|without_ice)$")
       set(needs installable) # what ./dev run builds

@@ -158,7 +158,7 @@ class RunTest(DevTest):
 
 class ClusterTest(DevTest):
     def test_actors_come_and_go_on_three_nodes_until_ctrl_c(self):
-        first_port = free_ports(3)
+        first_port = free_ports(7)
         with Run("--cluster", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
             self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
@@ -175,7 +175,7 @@ class ClusterTest(DevTest):
             run.write_line("nobody find shop")
             run.wait_error("type the name of a node")
             self.assertEqual(run.press_ctrl_c(), 130)
-        for port in range(first_port, first_port + 3):
+        for port in range(first_port, first_port + 7):
             self.assertFalse(is_listening(port))
 
 

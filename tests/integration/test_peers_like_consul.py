@@ -8,6 +8,7 @@ import unittest
 import urllib.parse
 
 from support.agents import AgentGrid
+from support.client_scenarios import ClientScenarios
 from support.commands import run
 from support.grid import wait_until
 from support.ports import free_port
@@ -77,6 +78,11 @@ def start_consul(test, name, *options):
     wait_until(lambda: consul.get("health/service/consul") and consul.get("catalog/node/" + name)["Node"]["Meta"],
                f"Consul's agent {name} serves")
     return consul
+
+
+class ClientAtConsulTest(ClientScenarios, unittest.TestCase):
+    def setUp(self):
+        self.consul = start_consul(self, "peer", "-dev")
 
 
 class LikeConsulTest(ServiceTest):

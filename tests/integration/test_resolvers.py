@@ -1,4 +1,4 @@
-"""The manual's recipes for systemd-resolved and dnsmasq: curl reaches a service by its name, on two machines."""
+"""The manual's recipes for systemd-resolved, dnsmasq and gRPC: clients reach a service by its name, on two machines."""
 
 import os
 import shlex
@@ -12,11 +12,24 @@ from support.namespaces import Namespaces
 from support.privileges import needs_namespaces
 from support.program import Program
 from support.recipes import RecipeTest, recipe
+from support.run_test import PLAIN_WEB
 
 # A user namespace may have no other user than root.
 COMMANDS = recipe("muster run", {" -- ": " --as root --env HOST=0.0.0.0 -- "})
 MUSTER_RUN, CURL = map(shlex.split, COMMANDS.splitlines())
 CURL_CANNOT_RESOLVE = 6
+# It keeps calling, and prints each failure, and each new answer.
+GRPC_CLIENT = "import grpc\n" + recipe("channel = grpc") + """
+call, seen = channel.unary_unary("/echo/Version"), set()
+while True:
+    try:
+        outcome = call(b"", timeout=10).decode()
+    except grpc.RpcError as failure:
+        outcome = f"failed: {failure.code()}"
+    if outcome not in seen or outcome.startswith("failed"):
+        print(outcome, flush=True)
+    seen.add(outcome)
+"""
 
 
 @needs_namespaces
@@ -42,7 +55,7 @@ class ResolverTest(RecipeTest):
         agent = self.grid.add_agent(machine.name, "--bind", machine.host, "--tls", tls, "--run-programs", *options)
         # The agent keeps its default ports, so that the recipes apply unchanged.
         agent.configuration = lambda: {"IceGrid.Node.AllowRunningServersAsRoot": 1}
-        agent.http_port, agent.address = 8500, "127.0.0.1:8500"
+        agent.http_port, agent.address, agent.consul.port = 8500, "127.0.0.1:8500", 8500
         with machine.inside():
             return agent.start(wait=False).wait_joined()
 
@@ -94,10 +107,39 @@ class ResolverTest(RecipeTest):
         self.start_resolver("127.0.0.53", "systemd-resolved")
         self.assert_curl_follows_the_service()
 
-    def test_dnsmasq(self):
+    def start_dnsmasq(self):
         self.write_etc("dnsmasq.d/muster.conf", recipe("server="))
         self.start_resolver("127.0.0.1", "dnsmasq", "--no-daemon", "--conf-dir=/etc/dnsmasq.d")
+
+    def test_dnsmasq(self):
+        self.start_dnsmasq()
         self.assert_curl_follows_the_service()
+
+    def test_grpc_has_no_outage_when_its_only_known_copy_stops_or_in_a_rolling_update(self):
+        def deploy(version):
+            self.muster("run", "rpc", "--copies", 2, "--port", 50051, "--as", "root", "--env", f"VERSION={version}",
+                        "--", "./web")
+        both = {"a/rpc-1": "passing", "b/rpc-2": "passing"}
+        shutil.copyfile(PLAIN_WEB.with_name("grpc_echo.py"), self.web)
+        self.start_dnsmasq()
+        deploy("v1")
+        # A client that has asked in the middle of an update knows only one copy.
+        self.muster("servers", "disable", "rpc-1")
+        self.muster("servers", "stop", "rpc-1")
+        client = self.enterContext(Program(*self.with_own_etc("/usr/bin/python3", "-c", GRPC_CLIENT)))
+        client.wait_line("v1")
+        self.muster("servers", "enable", "rpc-1")
+        self.agent.wait_health(both, "rpc")
+        self.muster("servers", "disable", "rpc-2")
+        self.muster("servers", "stop", "rpc-2")
+        client.wait_line(f"v1 {self.servers('pid')['rpc-1']}$")
+        self.muster("servers", "enable", "rpc-2")
+        self.agent.wait_health(both, "rpc")
+        deploy("v2")
+        client.wait_line("v2")
+        # Each of the three servers that have stopped may have cancelled the call that it had just received.
+        failures = [line for line in client.lines if line.startswith("failed")]
+        self.assertEqual(failures, ["failed: StatusCode.CANCELLED"] * min(len(failures), 3))
 
 
 if __name__ == "__main__":

@@ -14,6 +14,21 @@ wait_for_log_line() { # wait_for_log_line NODE REGEX AFTER_LINES
 }
 count_log_lines() { wc -l <"${log_of[$1]}"; }
 
+# The agent takes the four ports from PORT on, so that it can run beside one with the default ports.
+start_cluster_agent() { # start_cluster_agent PORT
+  local port=$1 i
+  for ((i = 0; i < 4; ++i)); do need_free_port $((port + i)); done
+  export MUSTER_ADDR=127.0.0.1:$port
+  log_of[agent]=$data/agent.log
+  setsid "$muster" agent --dev --Muster.Agent.Http.Endpoint="$MUSTER_ADDR" --Muster.Agent.Dns.Endpoint= \
+    --Ice.Default.Locator="IceGrid/Locator:tcp -h 127.0.0.1 -p $((port + 1))" \
+    --IceGrid.Registry.Client.Endpoints="tcp -h 127.0.0.1 -p $((port + 1))" \
+    --IceGrid.Registry.Server.Endpoints="tcp -h 127.0.0.1 -p $((port + 2))" \
+    --IceGrid.Registry.Internal.Endpoints="tcp -h 127.0.0.1 -p $((port + 3))" </dev/null >"${log_of[agent]}" 2>&1 &
+  pid_of[agent]=$!
+  wait_until_ready agent "$muster" services list
+}
+
 run_cluster() { # run_cluster NODES PORT
   local count=$1 port=$2 names=() name i last_node lines_before letters=abcdefghi
   for ((i = 0; i < count; ++i)); do
@@ -29,9 +44,12 @@ run_cluster() { # run_cluster NODES PORT
   data=$(readlink -f "$data")
 
   stop_all_on_exit
-  local seed="tcp -h 127.0.0.1 -p $port" pipe
+  start_cluster_agent $((port + count))
+  step "The nodes are registered at an agent as the service shop, which is their only seed"
+  local seed=service:shop pipe
   for ((i = 0; i < count; ++i)); do
     name=${names[i]}
+    "$muster" services register shop --id "$name" --port $((port + i)) >/dev/null
     : >"$data/$name.log"
     # A node reads its commands from standard input, which stays open as long as this script runs.
     rm -f "$data/$name.in"
@@ -69,7 +87,7 @@ Three things to try:
   1. Kill a node and see its actor disappear from every listing:
        kill -9 ${pid_of[$last_node]}
   2. Start it again, in another terminal, and type "register shop till-10" there:
-       $muster receptionist --name $last_node --listen "tcp -h 127.0.0.1 -p $((port + count - 1))" --seed "$seed"
+       MUSTER_ADDR=$MUSTER_ADDR $muster receptionist --name $last_node --listen 127.0.0.1:$((port + count - 1)) --seed $seed
   3. Send a message to all registered actors. Type here:
        a send shop hello
 
@@ -80,7 +98,7 @@ TXT
 # Runs until no node is left. Ctrl-C and Ctrl-D exit through the traps.
 drive_cluster() {
   local node command exit_code
-  while [ ${#pid_of[@]} -gt 0 ]; do
+  while [ ${#pid_of[@]} -gt 0 ] && [ "${!pid_of[*]}" != agent ]; do
     reap_ended
     if [ ! -t 0 ]; then # no terminal
       pause
@@ -91,8 +109,8 @@ drive_cluster() {
     ((exit_code <= 128)) || continue # no input for a second
     ((exit_code == 0)) || exit 0
     [ -n "$node" ] || continue
-    if [ -z "${pid_of[$node]:-}" ] || [ -z "$command" ]; then
-      report "dev run: type the name of a node (${!pid_of[*]}) and a command for it, such as: a find shop"
+    if [ -z "${pid_of[$node]:-}" ] || [ -z "${input_of[$node]:-}" ] || [ -z "$command" ]; then
+      report "dev run: type the name of a node (${!input_of[*]}) and a command for it, such as: a find shop"
     else
       send_command "$node" "$command"
     fi

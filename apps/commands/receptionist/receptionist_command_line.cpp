@@ -62,14 +62,17 @@ void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
           "0 stopped on request; 1 an option or the configuration is invalid, the start failed, the node was forced to "
           "leave the cluster, or its output was closed. One line on standard error says why."};
   verb.add_value("--name", "NAME", line.name,
-                 "This node's name, unique in the cluster. It is required, and sets cluster.node-name.");
+                 "This node's name, unique in the cluster. It sets cluster.node-name, and is required unless a seed is "
+                 "service:NAME.");
   verb.add_value("--listen", "ENDPOINTS", line.listen,
                  "The Ice endpoints at which other nodes connect to this one, such as `tcp -h 127.0.0.1 -p 4070` or "
                  "`ssl -p 4070`. It sets cluster.listen. Default: a free port of the loopback address.");
   verb.add_value("--seed", "ENDPOINT", line.seeds,
-                 "The endpoint of a node in the cluster to join. May be repeated. It sets cluster.seeds. Without a "
+                 "The endpoint of a node in the cluster to join, or service:NAME for the nodes that the agent lists "
+                 "under NAME. May be repeated. It sets cluster.seeds. Without a "
                  "seed, this node starts a new cluster.");
   verb.add_value("--config", "FILE", line.file, "A configuration file, in a subset of HOCON or in JSON.");
+  verb.add_flag("--stay", line.stays, "Keep running after the end of the input, as a program of `muster run` must.");
   add_json_option(verb, line.writes_json, "Write one JSON object on each line, for scripts.");
   add_help_and_version_flags(verb);
 }
@@ -118,8 +121,8 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
   }
   // By default, log only warnings and errors. On a terminal, routine log lines would clutter the program's output.
   merged.try_emplace(std::string{log_level_property}, "warning");
-  const auto name = merged.find("cluster.node-name");
-  if (name == merged.end() || name->second.empty()) {
+  // The copies of a service have one command line, so their names are generated.
+  if (value_of(merged, "cluster.node-name").empty() && !value_of(merged, "cluster.seeds").starts_with("service:")) {
     return fail(errc::invalid_argument,
                 "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
   }

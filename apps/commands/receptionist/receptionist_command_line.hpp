@@ -23,6 +23,7 @@ struct receptionist_command_line {
   std::string listen;               ///< --listen
   std::vector<std::string> seeds;   ///< --seed, in order
   std::optional<std::string> file;  ///< --config
+  bool stays{};                     ///< --stay
   bool writes_json{};               ///< --json
   /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
   std::vector<std::pair<std::string, std::string>> properties;
@@ -34,8 +35,9 @@ struct receptionist_command_line {
                                                                                 std::span<const std::string> arguments);
 
 /// Merges the properties from files with the command line. Options such as `--name` override `--Name=Value` arguments,
-/// and both override the files. The default log level is `warning`. Fails with `invalid_argument` if the node has no
-/// name, if a seed is not a single endpoint, or if a property is not `cluster.*`, `Ice*` or Muster.Log.Level.
+/// and both override the files. The default log level is `warning`. Fails with `invalid_argument` if the node needs a
+/// name and has none, if a seed is not a single endpoint, or if a property is not `cluster.*`, `Ice*` or
+/// Muster.Log.Level.
 [[nodiscard]] result<property_map> merge_receptionist_properties(property_map from_files,
                                                                  const receptionist_command_line& line);
 

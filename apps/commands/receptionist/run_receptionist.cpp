@@ -52,12 +52,13 @@ bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("
 
 /// Joins the cluster and feeds standard input to the `console` actor, which runs the user's commands. Returns when that
 /// actor has finished. The order of the local variables matters: each must outlive the later ones that use it.
-result<console_result> run_cluster_node(const config::property_map& properties, bool writes_json, event_log& log) {
+result<console_result> run_cluster_node(const config::property_map& properties,
+                                        const config::receptionist_command_line& line, event_log& log) {
   auto pool = os::actor_pool::make({});
   if (!pool) return fail(std::move(pool).error());
-  auto out =
-      console_output::open({.writes_json = writes_json,
-                            .style = {.start_time = os::now(), .has_colours = !writes_json && should_use_colours()}});
+  auto out = console_output::open(
+      {.writes_json = line.writes_json,
+       .style = {.start_time = os::now(), .has_colours = !line.writes_json && should_use_colours()}});
   if (!out) return fail(std::move(out).error());
 
   // `end_promise` is declared before the actor system, because the console may use it until the system has stopped.
@@ -84,11 +85,14 @@ result<console_result> run_cluster_node(const config::property_map& properties, 
   if (!signals) return fail(std::move(signals).error());
   auto input = os::line_reader::start({.fd = STDIN_FILENO,
                                        .on_line =
-                                           [console_ref](os::line_reader::line line) {
-                                             console_ref.tell(console_line{line.number, std::move(line.text),
-                                                                           line.is_too_long, std::move(line.permit)});
+                                           [console_ref](os::line_reader::line read) {
+                                             console_ref.tell(console_line{read.number, std::move(read.text),
+                                                                           read.is_too_long, std::move(read.permit)});
                                            },
-                                       .on_end = [console_ref] { console_ref.tell(console_message{end_console{}}); }});
+                                       .on_end =
+                                           [console_ref, stays = line.stays] {
+                                             if (!stays) console_ref.tell(console_message{end_console{}});
+                                           }});
   if (!input) return fail(std::move(input).error());
 
   auto outcome = end_promise.get_future().get();
@@ -127,7 +131,7 @@ int run(const config::run_receptionist& command) {
   os::block_signals({SIGINT, SIGTERM, SIGHUP});
   const auto log = os::log::open(*log_settings);
   if (!log) return fail_command(log.error());
-  const auto outcome = run_cluster_node(*properties, line->writes_json, **log);
+  const auto outcome = run_cluster_node(*properties, *line, **log);
   if (!outcome) return fail_command(outcome.error());
   if (!outcome->is_failure) return 0;
   print_error(receptionist_program, outcome->reason);

@@ -2,6 +2,7 @@
 
 #include <utility>
 #include "muster/base/service_instance.hpp"
+#include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
@@ -19,6 +20,12 @@ std::optional<http_settings> read_agent_endpoint(value_reader& reader, std::stri
 }
 
 }  // namespace
+
+std::string local_url_of(const agent_settings& agent) {
+  const auto& host = agent.http.host;
+  const bool listens_everywhere = host == "0.0.0.0" || host == "::";
+  return "http://" + catalog::authority_of(listens_everywhere ? "127.0.0.1" : host, agent.http.port);
+}
 
 result<std::optional<agent_settings>> read_agent_settings(const property_map& properties) {
   value_reader reader{properties};

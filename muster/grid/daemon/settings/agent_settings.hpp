@@ -25,6 +25,9 @@ struct agent_settings {
   friend bool operator==(const agent_settings&, const agent_settings&) = default;
 };
 
+/// Where programs on its machine reach the agent.
+[[nodiscard]] std::string local_url_of(const agent_settings& agent);
+
 /// Returns nothing unless Muster.Agent.Http.Endpoint is set.
 [[nodiscard]] result<std::optional<agent_settings>> read_agent_settings(const property_map& properties);
 

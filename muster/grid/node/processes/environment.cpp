@@ -93,6 +93,12 @@ environment environment::with_user(const account& user) const {
   return out;
 }
 
+environment environment::with_agent(const std::string& url) const {
+  environment out = *this;
+  if (!url.empty()) out.variables_.try_emplace("MUSTER_ADDR", url);
+  return out;
+}
+
 std::string environment::expanded(std::string_view text) const {
   std::string out;
   while (!text.empty()) {

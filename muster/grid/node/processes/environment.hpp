@@ -34,6 +34,8 @@ class environment {
   [[nodiscard]] environment without_user() const;
   /// A copy that has HOME, USER, LOGNAME and SHELL. Those that are missing come from the account.
   [[nodiscard]] environment with_user(const account& user) const;
+  /// A copy in which MUSTER_ADDR is `url`, unless the variable is set already or `url` is empty.
+  [[nodiscard]] environment with_agent(const std::string& url) const;
 
   /// `NAME=value` for each variable.
   [[nodiscard]] std::vector<std::string> entries() const;

@@ -75,7 +75,8 @@ class server_host::parts {
         output_dir_{output},
         allows_root_{settings.allows_root},
         handlers_{std::move(handlers)},
-        launcher_{{output, settings.output_bytes_max, settings.copier_program, settings.environment_folder}} {}
+        launcher_{{output, settings.output_bytes_max, settings.copier_program, settings.environment_folder,
+                   settings.agent_url}} {}
   ~parts() { stop(); }
 
   const std::filesystem::path& data_directory() const { return node_.path; }

@@ -26,6 +26,7 @@ class server_host {
     std::string copier_program{};                ///< see `output_copier`; empty: there is none
     std::filesystem::path environment_folder{};  ///< see `read_environment_file`
     std::chrono::seconds output_kept_time{};     ///< see `output_sweeper`; 0: for ever
+    std::string agent_url{};                     ///< see `environment::with_agent`
   };
 
   /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A

@@ -25,6 +25,7 @@ class server_launcher {
     std::uint64_t output_bytes_max{0};
     std::string copier_program{};                ///< without one, all servers write to their files themselves
     std::filesystem::path environment_folder{};  ///< see `read_environment_file`
+    std::string agent_url{};                     ///< see `environment::with_agent`
   };
 
   /// Prepares this process for having many children: raises its limit of open files.
@@ -58,7 +59,7 @@ class server_launcher {
                                                     const std::optional<account>& user) const;
 
   const options settings_;
-  const environment environment_{environment::inherited()};
+  const environment environment_{environment::inherited().with_agent(settings_.agent_url)};
   mutable output_copier copier_{settings_.copier_program};
   rlimit server_file_limit_{};
   rlim_t node_file_limit_{};

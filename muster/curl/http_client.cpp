@@ -1,5 +1,6 @@
-#include "muster/arbiter/http_client.hpp"
+#include "muster/curl/http_client.hpp"
 
+#include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
@@ -13,14 +14,14 @@
 #include "muster/base/ascii.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/base/url.hpp"
+#include "muster/config/number_text.hpp"
 #include "muster/curl/transfer.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/name_resolver.hpp"
 
-namespace muster::arbiter {
+namespace muster::curl {
 namespace {
 
-/// `owner` begins the message of a failure, as in "the arbiter's".
 result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::string_view owner) {
   // Otherwise OpenSSL would ask at the terminal for the password of an encrypted key.
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
@@ -41,13 +42,6 @@ result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::
   }
   return {};
 }
-
-struct client_settings {
-  endpoint server;
-  http_tls_files tls;
-  std::string_view owner;  ///< see `load_tls_files`
-  std::size_t response_bytes_max;
-};
 
 /// One request and what libcurl's callbacks learn about it.
 struct http_attempt {
@@ -218,7 +212,21 @@ class curl_client final : public http_client {
   std::atomic<bool> is_interrupted_{false};
 };
 
-result<std::unique_ptr<http_client>> make_curl_client(client_settings settings) {
+}  // namespace
+
+std::optional<endpoint> endpoint_of(std::string_view url) {
+  const auto parts = split_url(url);
+  if (!parts) return std::nullopt;
+  const auto authority = split_authority(parts->authority);
+  const auto port = config::parse_integer(authority.port.value_or(parts->has_tls ? "443" : "80")).value_or(0);
+  const bool is_host = !authority.host.empty() && is_word_with(authority.has_brackets ? ".-_:" : ".-_", authority.host);
+  if (!is_host || port < 1 || port > 65535) return std::nullopt;
+  return endpoint{parts->has_tls, std::string{parts->authority}, std::string{authority.host},
+                  static_cast<std::uint16_t>(port)};
+}
+
+result<std::unique_ptr<http_client>> make_http_client(client_settings settings) {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // a client in a static object outlives `exit`'s handlers
   if (settings.server.has_tls) {
     const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()), &SSL_CTX_free};
     if (!context) return fail(errc::unavailable, "OpenSSL cannot be initialized");
@@ -227,29 +235,15 @@ result<std::unique_ptr<http_client>> make_curl_client(client_settings settings) 
   return std::make_unique<curl_client>(std::move(settings));
 }
 
-}  // namespace
-
-result<std::unique_ptr<http_client>> make_http_client(endpoint server, const options& settings) {
-  constexpr std::size_t response_bytes_max = 1024 * 1024;
-  return make_curl_client({.server = std::move(server),
-                           .tls = {settings.ca_file, settings.cert_file, settings.key_file},
-                           .owner = "the arbiter's",
-                           .response_bytes_max = response_bytes_max});
-}
-
 result<http_response> call_url(const http_call& call) {
+  auto server = endpoint_of(call.url);
   // The message does not repeat the URL, which may contain a password.
-  auto malformed = fail(errc::invalid_argument, "a URL must be http://host:port/path or https://host:port/path");
-  const auto url = split_url(call.url);
-  if (!url) return malformed;
-  auto origin = fmt::format("{}://{}", url->has_tls ? "https" : "http", url->authority);
-  if (!split_authority(url->authority).port) origin += url->has_tls ? ":443" : ":80";
-  auto server = parse_endpoint(origin);
-  if (!server) return malformed;
-  const auto client = make_curl_client({*std::move(server), call.tls, "the", call.response_bytes_max});
+  if (!server) return fail(errc::invalid_argument, "a URL must be http://host:port/path or https://host:port/path");
+  const auto client = make_http_client({*std::move(server), call.tls, "the", call.response_bytes_max});
   if (!client) return fail(client.error());
   const std::stop_callback on_interruption{call.interruption, [&] { (*client)->interrupt(); }};
-  return (*client)->send({call.method, std::string{url->target}, call.body, call.headers}, os::now() + call.timeout);
+  const std::string target{split_url(call.url)->target};
+  return (*client)->send({call.method, target, call.body, call.headers}, os::now() + call.timeout);
 }
 
-}  // namespace muster::arbiter
+}  // namespace muster::curl

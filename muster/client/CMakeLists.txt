@@ -1,0 +1,10 @@
+# A parent project without Boost.JSON or libcurl gets no muster::client.
+find_package(Boost 1.81 QUIET COMPONENTS json)
+if(NOT TARGET Boost::json OR NOT TARGET muster_curl)
+  return()
+endif()
+
+# The sources are compiled apart, so that a program without actors links none of their code.
+muster_folder(THREADS COLD DEPENDS curl discovery LIBRARIES Boost::headers Boost::json)
+# A weak reference alone takes nothing from an archive; see muster/config/service_follower.hpp.
+target_link_options(muster_client INTERFACE LINKER:--undefined=muster_service_follower)

@@ -1,0 +1,72 @@
+#include "muster/client/agent.hpp"
+
+#include <utility>
+
+#include "muster/client/agent_link.hpp"
+#include "muster/client/follower.hpp"
+#include "muster/client/renewer.hpp"
+#include "muster/config/service_follower.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::client {
+namespace {
+
+result<config::instance_list> follow_for_seeds(const std::string& service, std::shared_ptr<event_log> log) {
+  constexpr std::chrono::milliseconds first_answer_patience{200};
+  try {
+    // A copy's check may pass only once it has joined, so the seeds cannot wait for that. The callback owns the log.
+    const auto watch =
+        agent{{.log = log.get()}}.follow(service, [log](const service_view&) {}, {.includes_failing = true});
+    (void)watch.await_answer(first_answer_patience);
+    return [watch]() -> std::optional<std::vector<service_instance>> {
+      const auto view = watch.lookup();
+      if (*view == service_view{}) return std::nullopt;
+      return view->instances;
+    };
+  } catch (const refused& failure) {
+    return fail(failure.cause());
+  }
+}
+
+}  // namespace
+
+result<void> registration::status(duration patience) const {
+  if (!renewer_) return fail(errc::not_found, "this handle has no registration");
+  return renewer_->status(patience);
+}
+
+std::shared_ptr<const service_view> service_watch::lookup() const { return await_answer(duration{0}); }
+
+std::shared_ptr<const service_view> service_watch::await_answer(duration patience) const {
+  return follower_ ? follower_->view(patience) : std::make_shared<service_view>();
+}
+
+agent::agent(const agent_options& options) : offers_{std::make_shared<offer_table>()} {
+  auto link = agent_link::make(options);
+  if (!link) throw refused{std::move(link).error()};
+  link_ = std::make_shared<agent_link>(*std::move(link));
+}
+
+registration agent::offer(service_instance instance, duration ttl) const {
+  if (instance.port == 0) throw refused{{errc::invalid_argument, "an offer needs a port"}};
+  if (ttl < std::chrono::seconds{1} || ttl > std::chrono::hours{24}) {
+    throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
+  }
+  // A server without agents needs ids that differ between machines.
+  if (instance.id.empty()) instance.id = fmt::format("{:.180}-{}-{}", instance.name, os::host_name(), instance.port);
+  if (auto valid = check_limits(instance); !valid) throw refused{std::move(valid).error()};
+  registration out;
+  out.renewer_ = offers_->add(link_, {std::move(instance), ttl});
+  return out;
+}
+
+service_watch agent::follow(std::string name, callback on_change, follow_options options) const {
+  if (auto valid = check_limits({name}); !valid) throw refused{std::move(valid).error()};
+  service_watch out;
+  out.follower_ = std::make_shared<follower>(link_, std::move(name), std::move(on_change), options);
+  return out;
+}
+
+}  // namespace muster::client
+
+muster::config::service_follower muster_service_follower() { return &muster::client::follow_for_seeds; }

@@ -1,0 +1,100 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/refused.hpp"
+#include "muster/base/result.hpp"
+#include "muster/base/service_instance.hpp"
+
+/// Offers and follows services through the agent on this machine, or through any server of Consul's interface. It needs
+/// no actors. Programs link muster::client; see docs/guide/client.md.
+namespace muster::client {
+
+class agent_link;
+class offer_table;
+class renewer;
+class follower;
+
+struct agent_options {
+  std::string address{};    ///< a URL, `HOST` or `HOST:PORT`; by default `MUSTER_ADDR`, or else 127.0.0.1:8500
+  std::string token{};      ///< by default `MUSTER_TOKEN`, or else none
+  std::string ca_file{};    ///< the authority for `https`; by default `MUSTER_CACERT`, or else the system's
+  event_log* log{nullptr};  ///< must outlive all registrations and watches; by default standard error
+};
+
+/// Keeps an instance registered until the last copy of this handle is gone. That copy's destructor deregisters it,
+/// which takes up to 6 s if the agent hangs. Any thread may use it.
+class [[nodiscard]] registration {
+ public:
+  registration() = default;
+
+  /// Succeeds if the agent's last answer has listed the instance, and otherwise says why not. It waits up to `patience`
+  /// for a success.
+  [[nodiscard]] result<void> status(duration patience = {}) const;
+
+ private:
+  friend class agent;
+  std::shared_ptr<renewer> renewer_;
+};
+
+/// What is known of a service.
+struct service_view {
+  std::vector<service_instance> instances;  ///< the passing ones, sorted by id; each has an address
+  /// The agent has not answered yet, is away, or is cut off from the grid. `instances` is then the last known list.
+  bool is_stale{true};
+
+  friend bool operator==(const service_view&, const service_view&) = default;
+};
+
+/// Follows a service until the last copy of this handle is gone. That copy's destructor waits for a running callback,
+/// unless the callback itself destroys it. Any thread may use it.
+class [[nodiscard]] service_watch {
+ public:
+  service_watch() = default;
+
+  /// Reads from memory, and never blocks. The result is not null, and does not change.
+  [[nodiscard]] std::shared_ptr<const service_view> lookup() const;
+  /// Like `lookup`, but first waits up to `patience` for the agent's first answer.
+  [[nodiscard]] std::shared_ptr<const service_view> await_answer(duration patience) const;
+
+ private:
+  friend class agent;
+  std::shared_ptr<follower> follower_;
+};
+
+struct follow_options {
+  bool wakes{false};             ///< starts a sleeping service, and tries until a list has an instance
+  bool includes_failing{false};  ///< lists all instances, whatever their checks say
+};
+
+/// A small value that any thread may copy and use. No call waits for the network. Each registration and each watch has
+/// a thread and a connection of its own, and may outlive this object.
+class agent {
+ public:
+  using callback = std::function<void(const service_view&)>;
+
+  /// Throws `refused` for a bad option or variable. The agent need not run yet.
+  explicit agent(const agent_options& options = {});
+
+  /// Registers `instance` with a check that fails `ttl` after this process has died, and again whenever the agent has
+  /// lost it. Its default address is the agent's, and its default id is `NAME-HOST-PORT`. If this object or a copy has
+  /// offered that id already, `instance` replaces the earlier one, and both handles keep it. Throws `refused` for an
+  /// invalid instance, or a `ttl` that is not from 1 s to 24 h.
+  registration offer(service_instance instance, duration ttl = std::chrono::seconds{10}) const;
+
+  /// `on_change` runs on the watch's thread, each time `lookup` has a new result. If it is slow, it gets only the
+  /// newest. Throws `refused` for an invalid name.
+  service_watch follow(std::string name, callback on_change = {}, follow_options options = {}) const;
+
+ private:
+  std::shared_ptr<const agent_link> link_;
+  std::shared_ptr<offer_table> offers_;
+};
+
+}  // namespace muster::client

@@ -1,0 +1,79 @@
+#include "muster/client/consul_json.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <tuple>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+#include <boost/json/value_from.hpp>
+
+#include "muster/base/json_output.hpp"
+
+namespace muster::client {
+namespace {
+
+namespace json = boost::json;
+
+/// Returns null for a missing member.
+const json::value& member_at(const json::value& root, std::string_view pointer) {
+  static const json::value* const null = new json::value;  // a thread may still read it while the process exits
+  boost::system::error_code ignored;
+  const auto* found = root.find_pointer(pointer, ignored);
+  return found != nullptr ? *found : *null;
+}
+
+std::string text_of(const json::value& value) { return value.is_string() ? std::string{value.get_string()} : ""; }
+
+/// Consul leaves out what is zero, and writes null for an empty list.
+service_instance instance_of(const json::value& entry) {
+  const auto* port = member_at(entry, "/Service/Port").if_int64();
+  const bool has_port = port != nullptr && *port > 0 && *port <= std::numeric_limits<std::uint16_t>::max();
+  service_instance out{.name = text_of(member_at(entry, "/Service/Service")),
+                       .port = static_cast<std::uint16_t>(has_port ? *port : 0),
+                       .address = text_of(member_at(entry, "/Service/Address")),
+                       .id = text_of(member_at(entry, "/Service/ID"))};
+  if (out.address.empty()) out.address = text_of(member_at(entry, "/Node/Address"));
+  if (const auto* tags = member_at(entry, "/Service/Tags").if_array()) {
+    for (const auto& tag : *tags) out.tags.push_back(text_of(tag));
+  }
+  if (const auto* meta = member_at(entry, "/Service/Meta").if_object()) {
+    for (const auto& [key, value] : *meta) out.meta.emplace(key, text_of(value));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string registration_body(const service_instance& instance, duration ttl) {
+  const auto ttl_text = fmt::format("{}ms", std::chrono::ceil<std::chrono::milliseconds>(ttl).count());
+  const json::object check{{"CheckID", check_id_of(instance)},
+                           {"TTL", ttl_text},
+                           {"Status", "passing"},
+                           {"DeregisterCriticalServiceAfter", "1m"}};
+  return serialize_json(json::object{{"ID", instance.id},
+                                     {"Name", instance.name},
+                                     {"Address", instance.address},
+                                     {"Port", instance.port},
+                                     {"Tags", json::value_from(instance.tags)},
+                                     {"Meta", json::value_from(instance.meta)},
+                                     {"Check", check}});
+}
+
+result<std::vector<service_instance>> read_instances(std::string_view body) {
+  boost::system::error_code ignored;
+  const auto answer = json::parse(body, ignored);
+  const auto has_service = [](const json::value& entry) { return member_at(entry, "/Service").is_object(); };
+  if (!answer.is_array() || !std::ranges::all_of(answer.get_array(), has_service)) {
+    return fail(errc::incompatible, "the answer is no list of instances, so MUSTER_ADDR may not lead to an agent");
+  }
+  std::vector<service_instance> out;
+  for (const auto& entry : answer.get_array()) {
+    if (auto instance = instance_of(entry); !instance.address.empty()) out.push_back(std::move(instance));
+  }
+  // Ids are unique only within one agent.
+  std::ranges::sort(out, {}, [](const service_instance& one) { return std::tie(one.id, one.address, one.port); });
+  return out;
+}
+
+}  // namespace muster::client

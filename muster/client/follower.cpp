@@ -1,0 +1,154 @@
+#include "muster/client/follower.hpp"
+
+#include <condition_variable>
+#include <mutex>
+#include <utility>
+
+#include "muster/base/url.hpp"
+#include "muster/client/background.hpp"
+#include "muster/client/consul_json.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::client {
+
+class follower::query_loop {
+ public:
+  query_loop(std::shared_ptr<const agent_link> link, std::string name, agent::callback on_change,
+             follow_options options)
+      : link_{std::move(link)},
+        client_{link_->make_client()},
+        name_{std::move(name)},
+        on_change_{std::move(on_change)},
+        options_{options} {}
+
+  void run(const std::stop_token& stop) {
+    const std::stop_callback on_stop{stop, [this] { client_->interrupt(); }};
+    while (!stop.stop_requested()) {
+      const auto began = os::now();
+      auto answer = query();
+      if (stop.stop_requested()) return;
+      const auto pause = answer ? handle_answer(*std::move(answer), os::now() - began) : handle_failure(answer.error());
+      std::unique_lock lock{mutex_};
+      if (pause > duration{0}) changed_.wait_for(lock, stop, pause, [] { return false; });
+    }
+  }
+
+  std::shared_ptr<const service_view> view(duration patience) {
+    std::unique_lock lock{mutex_};
+    if (patience > duration{0}) changed_.wait_for(lock, patience, [this] { return has_answer_; });
+    return view_;
+  }
+
+ private:
+  /// Short, because only a query that times out shows an agent that hangs.
+  static constexpr std::chrono::seconds blocking_time{10};
+
+  /// Blocks until the index moves, if there is one. A query that wakes blocks until an instance passes.
+  result<service_view> query() {
+    // The agent answers at once if it cannot wake the service, so every other query only watches.
+    is_waking_ = options_.wakes && !index_.empty() && !is_waking_;
+    auto target = fmt::format("/v1/health/service/{}?wait={}s{}", percent_encode(name_), blocking_time.count(),
+                              options_.includes_failing ? "" : "&passing");
+    if (!index_.empty()) target += is_waking_ ? "&wake" : "&index=" + percent_encode(index_);
+    auto answer = link_->call(*client_, {"GET", std::move(target)},
+                              index_.empty() ? answer_timeout : blocking_time + answer_timeout);
+    if (!answer) return fail(std::move(answer).error());
+    auto instances = read_instances(answer->body);
+    if (!instances) return fail(std::move(instances).error());
+    index_ = answer->headers["x-consul-index"];
+    return service_view{*std::move(instances), answer->headers["x-muster-stale"] == "true"};
+  }
+
+  /// Returns the pause before the next query.
+  duration handle_answer(service_view next, duration took) {
+    pace_.count_success();
+    logged_failure_.clear();
+    // An agent that has restarted and reaches no replica knows nothing of the other machines.
+    if (next.is_stale && next.instances.empty()) next.instances = view_->instances;
+    if (!next.instances.empty()) options_.wakes = false;
+    const bool is_news = publish(std::move(next), /*is_answer=*/true);
+    // A server that ignores the index must not keep this thread busy.
+    constexpr int quick_answers_max = 8;
+    constexpr std::chrono::milliseconds slow_pace{100};
+    quick_answers_ = is_news || took > 5 * slow_pace ? 0 : std::min(quick_answers_ + 1, quick_answers_max);
+    return quick_answers_ == quick_answers_max ? slow_pace : duration{0};
+  }
+
+  /// Returns the pause before the next query.
+  duration handle_failure(const error& cause) {
+    if (is_waking_) {
+      warn_once("service_not_woken", cause, logged_wake_failure_);
+      return duration{0};
+    }
+    index_.clear();
+    const auto pause = pace_.count_failure();
+    if (pace_.is_lasting()) {
+      warn_once("service_list_stale", cause, logged_failure_);
+      publish({view_->instances, /*is_stale=*/true}, /*is_answer=*/false);
+    }
+    return pause;
+  }
+
+  void warn_once(std::string_view name, const error& cause, std::string& logged) {
+    if (std::exchange(logged, cause.message) == cause.message) return;
+    link_->write(event{severity::warning, name}.with("service", name_).with("why", cause.message));
+  }
+
+  /// Returns whether the view has changed.
+  bool publish(service_view next, bool is_answer) {
+    const bool is_news = next != *view_;
+    auto shown = is_news ? std::make_shared<const service_view>(std::move(next)) : view_;
+    {
+      const std::lock_guard lock{mutex_};
+      view_.swap(shown);
+      has_answer_ = has_answer_ || is_answer;
+    }
+    changed_.notify_all();
+    if (is_news && on_change_) call_back();
+    return is_news;
+  }
+
+  void call_back() {
+    const auto report = [this](std::string_view why) {
+      link_->write(event{severity::error, "service_callback_failed"}.with("service", name_).with("why", why));
+    };
+    try {
+      on_change_(*view_);
+    } catch (const std::exception& failure) {
+      report(failure.what());
+    } catch (...) {
+      report("it has thrown something that is no std::exception");
+    }
+  }
+
+  const std::shared_ptr<const agent_link> link_;
+  const std::unique_ptr<curl::http_client> client_;
+  const std::string name_;
+  const agent::callback on_change_;
+  follow_options options_;
+  std::string index_;      ///< of the last answer; empty after a failure
+  bool is_waking_{false};  ///< the last query has asked for that
+  retry_pace pace_;
+  int quick_answers_{0};  ///< in a row, and without news
+  std::string logged_failure_;
+  std::string logged_wake_failure_;
+
+  std::mutex mutex_;  ///< guards the members below; the loop's own thread reads them without it
+  std::condition_variable_any changed_;
+  std::shared_ptr<const service_view> view_{std::make_shared<service_view>()};
+  bool has_answer_{false};
+};
+
+follower::follower(std::shared_ptr<const agent_link> link, std::string name, agent::callback on_change,
+                   follow_options options)
+    : loop_{std::make_shared<query_loop>(std::move(link), std::move(name), std::move(on_change), options)},
+      thread_{start_thread("muster-follow", [loop = loop_](const std::stop_token& stop) { loop->run(stop); })} {}
+
+follower::~follower() {
+  thread_.request_stop();
+  if (thread_.get_id() == std::this_thread::get_id()) thread_.detach();
+}
+
+std::shared_ptr<const service_view> follower::view(duration patience) const { return loop_->view(patience); }
+
+}  // namespace muster::client

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "muster/client/agent_link.hpp"
+
+namespace muster::client {
+
+/// The thread that follows one service with blocking queries.
+class follower {
+ public:
+  follower(std::shared_ptr<const agent_link> link, std::string name, agent::callback on_change, follow_options options);
+  follower(const follower&) = delete;
+  follower& operator=(const follower&) = delete;
+  ~follower();
+
+  /// Waits up to `patience` for the first answer.
+  [[nodiscard]] std::shared_ptr<const service_view> view(duration patience) const;
+
+ private:
+  class query_loop;
+  const std::shared_ptr<query_loop> loop_;  ///< the thread shares it, because the callback may destroy this object
+  std::jthread thread_;
+};
+
+}  // namespace muster::client

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::curl {
+
+struct endpoint {
+  bool has_tls{};
+  std::string authority;  ///< host and port, as in the URL
+  std::string host;       ///< without the brackets of an IPv6 address
+  std::uint16_t port{};
+};
+
+/// The server of an `http://` or `https://` URL without a login, or nullopt. A missing port is the scheme's.
+[[nodiscard]] std::optional<endpoint> endpoint_of(std::string_view url);
+
+struct http_request {
+  std::string method;
+  std::string target;
+  std::string body{};  ///< JSON, or empty
+  std::map<std::string, std::string> headers{};
+};
+
+struct http_response {
+  unsigned status{};
+  std::string body;
+  std::map<std::string, std::string> headers{};  ///< the first value of each name, which is in lower case
+};
+
+/// A blocking client of one HTTP server, for one thread. It keeps its connection open between requests.
+class http_client {
+ public:
+  virtual ~http_client() = default;
+
+  /// Sends the request at most once. Fails with `unavailable` if it has sent nothing, or else with `outcome_unknown`.
+  [[nodiscard]] virtual result<http_response> send(const http_request& outgoing, instant deadline) = 0;
+  /// Makes the current and all later requests fail at once. Any thread may call this.
+  virtual void interrupt() = 0;
+};
+
+/// Paths of PEM files.
+struct http_tls_files {
+  std::string ca_file{};    ///< if empty, the system's authorities are trusted
+  std::string cert_file{};  ///< if empty, the client shows no certificate
+  std::string key_file{};
+};
+
+struct client_settings {
+  endpoint server;
+  http_tls_files tls;
+  std::string_view owner;  ///< a literal that begins the message about an unusable file, as in "the arbiter's"
+  std::size_t response_bytes_max;
+};
+
+/// Fails with `invalid_argument` if it cannot use a TLS file. Each new connection reads the files again.
+[[nodiscard]] result<std::unique_ptr<http_client>> make_http_client(client_settings settings);
+
+struct http_call {
+  std::string method{"GET"};
+  std::string url{};  ///< `http://` or `https://`, without a login
+  std::map<std::string, std::string> headers{};
+  std::string body{};  ///< JSON, unless `headers` has a `Content-Type`
+  duration timeout{std::chrono::seconds{10}};
+  http_tls_files tls{};
+  std::size_t response_bytes_max{256 * 1024 * 1024};
+  std::stop_token interruption{};  ///< makes the call fail at once
+};
+
+/// Makes one request on a connection of its own, and blocks until the whole answer is there. It uses no proxy and
+/// follows no redirect. Fails with `invalid_argument` for a malformed URL or an unusable file, or else like
+/// `http_client::send`. The message of a failure does not name the server.
+[[nodiscard]] result<http_response> call_url(const http_call& call);
+
+}  // namespace muster::curl

@@ -1,0 +1,125 @@
+#include "muster/runtime/service_seeds.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/cluster/path_messages.hpp"
+#include "muster/config/endpoint_text.hpp"
+#include "muster/config/service_follower.hpp"
+#include "muster/net/cluster_address.hpp"
+#include "muster/net/sockets.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::cluster {
+namespace {
+
+std::vector<config::endpoint_text> endpoints_at(const std::string& address) {
+  return config::parse_endpoints(address, config::cluster_transports).value_or(std::vector<config::endpoint_text>{});
+}
+
+/// A node has an endpoint for each address of its machine, and the agent lists one of them.
+std::vector<std::string> listed_names_of(const std::string& address) {
+  std::vector<std::string> out;
+  for (const auto& one : endpoints_at(address)) {
+    out.push_back(net::format_endpoint(one.transport, one.host.value_or(""), one.port));
+  }
+  return out;
+}
+
+/// Turns a service's instances into addresses of nodes. Only the node's actor calls it.
+class instance_reader {
+ public:
+  instance_reader(actor_system& system, const join_plan& plan, std::shared_ptr<event_log> log,
+                  config::instance_list instances)
+      : system_{system},
+        log_{std::move(log)},
+        instances_{std::move(instances)},
+        seed_{std::string{service_seed_prefix} + plan.seed_service},
+        may_move_{plan.node.rejoin && plan.transport_options.published.empty()},
+        has_default_address_{plan.has_default_address} {
+    const auto host = endpoints_at(plan.transport_options.listen).front().host.value_or("*");
+    if (net::is_wildcard(host)) wildcard_ = host == "0.0.0.0" ? host : "::";
+  }
+
+  std::vector<std::string> operator()(const std::string& own_address) {
+    const auto instances = instances_();
+    if (!instances) return {};  // the client logs why
+    check_for_hope(*instances);
+    const auto own = endpoints_at(own_address).front();
+    const auto own_names = listed_names_of(own_address);
+    const auto own_hosts = wildcard_.empty() ? std::vector<std::string>{} : net::interface_addresses(wildcard_);
+    std::vector<std::string> out;
+    for (const auto& instance : *instances) {
+      const auto port = std::to_string(instance.port);
+      const auto address = net::format_endpoint(own.transport, instance.address, port);
+      if (!net::parse_cluster_address(address)) continue;
+      const bool is_published = std::ranges::count(own_names, address) != 0;
+      const bool is_at_interface = port == own.port && std::ranges::count(own_hosts, instance.address) != 0;
+      // An agent for one machine lists its programs at loopback, which such a node does not publish.
+      const bool is_at_loopback = port == own.port && !wildcard_.empty() && instance.address == "127.0.0.1";
+      if (is_at_interface && !is_published) move_to(instance.address);
+      out.push_back(is_published || is_at_interface || is_at_loopback ? own_address : address);
+    }
+    return out;
+  }
+
+ private:
+  /// Warns once if the node cannot join with such a list.
+  void check_for_hope(const std::vector<service_instance>& instances) {
+    constexpr int empty_lists_max = 5;  // a program that registers itself needs a moment
+    empty_lists_ = instances.empty() ? empty_lists_ + 1 : 0;
+    if (empty_lists_ == empty_lists_max) {
+      log_->write(
+          event{severity::warning, "seed_not_found"}
+              .with("seed", seed_)
+              .with(
+                  "why",
+                  "the agent knows no instance of this service; run the program under that name, or let it register"));
+    }
+    const auto is_elsewhere = [](const service_instance& one) { return !os::may_be_own_address(one.address); };
+    if (has_default_address_ && std::ranges::any_of(instances, is_elsewhere)) {
+      has_default_address_ = false;
+      log_->write(event{severity::warning, "seed_cannot_answer"}.with(
+          "why", fmt::format("an instance of the seed '{}' {}", seed_, loopback_remedy)));
+    }
+  }
+
+  /// A node keeps its address until it ends, so the others would answer to the old one for ever.
+  void move_to(const std::string& host) {
+    if (!may_move_ || std::exchange(last_move_, host) == host) return;
+    log_->write(event{severity::warning, "address_changed"}.with("host", host));
+    system_.stop(system_.find(node_path));
+  }
+
+  actor_system& system_;
+  const std::shared_ptr<event_log> log_;
+  const config::instance_list instances_;
+  const std::string seed_;
+  const bool may_move_;
+  bool has_default_address_;  ///< until that has been logged
+  std::string wildcard_;      ///< empty unless the node listens at all addresses of its machine
+  std::string last_move_;
+  std::int64_t empty_lists_{0};  ///< in a row
+};
+
+}  // namespace
+
+result<listed_seeds::source> follow_service_seed(actor_system& system, const join_plan& plan,
+                                                 const std::shared_ptr<event_log>& log) {
+  auto seed = std::string{service_seed_prefix} + plan.seed_service;
+  if (&muster_service_follower == nullptr) {
+    return fail(errc::invalid_argument,
+                "the seed '{}' needs the agent, but this program does not link muster::client (pkg-config: "
+                "muster-client)",
+                seed);
+  }
+  auto instances = muster_service_follower()(plan.seed_service, log);
+  if (!instances) return fail(instances.error().code, "the seed '{}': {}", seed, instances.error().message);
+  // The nodes of all rejoins share one reader.
+  const auto reader = std::make_shared<instance_reader>(system, plan, log, *std::move(instances));
+  return listed_seeds::source{.seed = std::move(seed),
+                              .list = [reader](const std::string& own_address) { return (*reader)(own_address); },
+                              .names_of = listed_names_of};
+}
+
+}  // namespace muster::cluster
