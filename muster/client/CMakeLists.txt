@@ -4,7 +4,6 @@ if(NOT TARGET Boost::json OR NOT TARGET muster_curl)
   return()
 endif()
 
-# The sources are compiled apart, so that a program without actors links none of their code.
-muster_folder(THREADS COLD DEPENDS curl discovery LIBRARIES Boost::headers Boost::json)
+muster_folder(THREADS TOGETHER COLD DEPENDS curl discovery LIBRARIES Boost::headers Boost::json)
 # A weak reference alone takes nothing from an archive; see muster/config/service_follower.hpp.
 target_link_options(muster_client INTERFACE LINKER:--undefined=muster_service_follower)
