@@ -13,13 +13,18 @@ namespace {
 
 result<config::instance_list> follow_for_seeds(const std::string& service, std::shared_ptr<event_log> log) {
   constexpr std::chrono::milliseconds first_answer_patience{200};
+  auto link = agent_link::make({.log = log.get()});
+  if (!link) return fail(std::move(link).error());
   try {
     // A copy's check may pass only once it has joined, so the seeds cannot wait for that. The callback owns the log.
-    const auto watch =
-        agent{{.log = log.get()}}.follow(service, [log](const service_view&) {}, {.includes_failing = true});
-    (void)watch.await_answer(first_answer_patience);
+    const auto watch = owning_process::make_shared<follower>(
+        std::make_shared<agent_link>(*std::move(link)), service, [log](const service_view&) {},
+        follow_options{.includes_failing = true});
+    (void)watch->view(first_answer_patience);
+    // A node that started all the same would pass its check, and stay alone for ever.
+    if (auto allowed = watch->check_rights(); !allowed) return fail(std::move(allowed).error());
     return [watch]() -> std::optional<std::vector<service_instance>> {
-      const auto view = watch.lookup();
+      const auto view = watch->view(duration{0});
       if (*view == service_view{}) return std::nullopt;
       return view->instances;
     };
@@ -41,7 +46,7 @@ std::shared_ptr<const service_view> service_watch::await_answer(duration patienc
   return follower_ ? follower_->view(patience) : std::make_shared<service_view>();
 }
 
-agent::agent(const agent_options& options) : offers_{std::make_shared<offer_table>()} {
+agent::agent(const agent_options& options) {
   auto link = agent_link::make(options);
   if (!link) throw refused{std::move(link).error()};
   link_ = std::make_shared<agent_link>(*std::move(link));
@@ -53,17 +58,18 @@ registration agent::offer(service_instance instance, duration ttl) const {
     throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
   }
   // A server without agents needs ids that differ between machines.
-  if (instance.id.empty()) instance.id = fmt::format("{:.180}-{}-{}", instance.name, os::host_name(), instance.port);
+  const auto host = instance.address.empty() ? os::host_name() : instance.address;
+  if (instance.id.empty()) instance.id = fmt::format("{}-{}-{}", instance.name, host, instance.port);
   if (auto valid = check_limits(instance); !valid) throw refused{std::move(valid).error()};
   registration out;
-  out.renewer_ = offers_->add(link_, {std::move(instance), ttl});
+  out.renewer_ = keep_registered(link_, {std::move(instance), ttl});
   return out;
 }
 
 service_watch agent::follow(std::string name, callback on_change, follow_options options) const {
   if (auto valid = check_limits({name}); !valid) throw refused{std::move(valid).error()};
   service_watch out;
-  out.follower_ = std::make_shared<follower>(link_, std::move(name), std::move(on_change), options);
+  out.follower_ = owning_process::make_shared<follower>(link_, std::move(name), std::move(on_change), options);
   return out;
 }
 

@@ -17,7 +17,6 @@
 namespace muster::client {
 
 class agent_link;
-class offer_table;
 class renewer;
 class follower;
 
@@ -29,7 +28,7 @@ struct agent_options {
 };
 
 /// Keeps an instance registered until the last copy of this handle is gone. That copy's destructor deregisters it,
-/// which takes up to 6 s if the agent hangs. Any thread may use it.
+/// unless another process has registered its id since. That takes up to 6 s if the agent hangs. Any thread may use it.
 class [[nodiscard]] registration {
  public:
   registration() = default;
@@ -74,7 +73,7 @@ struct follow_options {
 };
 
 /// A small value that any thread may copy and use. No call waits for the network. Each registration and each watch has
-/// a thread and a connection of its own, and may outlive this object.
+/// a thread and a connection of its own, and may outlive this object. After `fork`, they go on only in the parent.
 class agent {
  public:
   using callback = std::function<void(const service_view&)>;
@@ -83,9 +82,9 @@ class agent {
   explicit agent(const agent_options& options = {});
 
   /// Registers `instance` with a check that fails `ttl` after this process has died, and again whenever the agent has
-  /// lost it. Its default address is the agent's, and its default id is `NAME-HOST-PORT`. If this object or a copy has
-  /// offered that id already, `instance` replaces the earlier one, and both handles keep it. Throws `refused` for an
-  /// invalid instance, or a `ttl` that is not from 1 s to 24 h.
+  /// lost it. Its default address is the agent's, and its default id is `NAME-HOST-PORT`, where HOST is the given
+  /// address or this machine's name. If this process has offered that id already, `instance` replaces the earlier one,
+  /// and both handles keep it. Throws `refused` for an invalid instance, or a `ttl` that is not from 1 s to 24 h.
   registration offer(service_instance instance, duration ttl = std::chrono::seconds{10}) const;
 
   /// `on_change` runs on the watch's thread, each time `lookup` has a new result. If it is slow, it gets only the
@@ -94,7 +93,6 @@ class agent {
 
  private:
   std::shared_ptr<const agent_link> link_;
-  std::shared_ptr<offer_table> offers_;
 };
 
 }  // namespace muster::client

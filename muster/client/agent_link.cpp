@@ -8,6 +8,7 @@
 #include "muster/base/standard_error_log.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/base/url.hpp"
+#include "muster/client/background.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::client {
@@ -64,14 +65,23 @@ result<curl::http_response> agent_link::call(curl::http_client& client, curl::ht
                                              duration timeout) const {
   request.target.insert(0, split_url(access_.url)->target);
   if (!access_.token.empty()) request.headers["X-Consul-Token"] = access_.token;
-  auto answer = client.send(request, os::now() + timeout);
+  const auto deadline = os::now() + timeout;
+  auto answer = client.send(request, deadline);
+  if (answer) *hangs_until_ = instant{};
+  if (!answer && os::now() >= deadline - timeout / 10) *hangs_until_ = os::now() + answer_timeout;
   if (!answer) return fail(answer.error().code, "no agent answers at {} ({})", access_.url, answer.error().message);
   if (answer->status == 200) return answer;
   constexpr std::size_t shown_bytes_max = 200;
   const bool lacks_right = answer->status == 401 || answer->status == 403;
-  return fail(errc::unavailable, "the agent at {} answers {} ({}){}", access_.url, answer->status,
-              printable(trim(answer->body, " \r\n").substr(0, shown_bytes_max)),
+  return fail(lacks_right ? errc::permission_denied : errc::unavailable, "the agent at {} answers {} ({}){}",
+              access_.url, answer->status, printable(trim(answer->body, " \r\n").substr(0, shown_bytes_max)),
               lacks_right ? "; MUSTER_TOKEN gives the program a token" : "");
+}
+
+bool agent_link::is_hanging() const { return os::now() < hangs_until_->load(); }
+
+std::string agent_link::identity() const {
+  return fmt::format("{} {} {} {}", access_.url, access_.token, fmt::ptr(log_), access_.ca_file);
 }
 
 void agent_link::write(const event& entry) const {

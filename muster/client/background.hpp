@@ -1,8 +1,11 @@
 #pragma once
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <stop_token>
 #include <string_view>
 #include <system_error>
@@ -33,6 +36,28 @@ inline constexpr duration answer_timeout = std::chrono::seconds{3};
     throw refused{{errc::limit_exceeded, fmt::format("cannot start a thread: {}", failure.what())}};
   }
 }
+
+/// A longer wait would overflow the clock.
+[[nodiscard]] inline duration bounded(duration patience) {
+  return std::min<duration>(patience, std::chrono::years{10});
+}
+
+/// The child of a `fork` lacks its parent's threads, and would wait for them for ever.
+class owning_process {
+ public:
+  [[nodiscard]] bool is_this() const noexcept { return id_ == ::getpid(); }
+
+  /// Makes an object with a thread, which no child destroys.
+  template <typename T, typename... Args>
+  [[nodiscard]] static std::shared_ptr<T> make_shared(Args&&... args) {
+    return {new T{std::forward<Args>(args)...}, [owner = owning_process{}](T* object) {
+              if (owner.is_this()) delete object;
+            }};
+  }
+
+ private:
+  pid_t id_{::getpid()};
+};
 
 /// Counts failures in a row. The first is no news, because an agent that reloads closes its connections.
 class retry_pace {

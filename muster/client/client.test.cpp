@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/wait.h>
 
 #include <atomic>
 #include <future>
@@ -37,7 +38,7 @@ TEST(an_offer, is_registered_renewed_and_deregistered_with_the_token) {
     EXPECT_EQ(server.count("/deregister/"), 0);
   }
   EXPECT_EQ(server.count("PUT /v1/agent/service/deregister/a%2F1 "), 1);
-  EXPECT_EQ(server.count("X-Consul-Token: secret\r\n"), server.count("PUT"));
+  EXPECT_EQ(server.count("X-Consul-Token: secret\r\n"), server.count(" HTTP/1.1\r\n"));
 }
 
 TEST(an_offer, is_registered_again_when_its_renewal_is_refused) {
@@ -60,11 +61,47 @@ TEST(an_offer, that_is_refused_says_why_once_and_keeps_trying) {
 
 TEST(an_offer, is_not_deregistered_by_the_handle_that_it_replaces) {
   fake_agent server;
-  const auto services = server.client();
-  auto listed = services.offer({.name = "web", .port = 80, .tags = {"old"}});
-  listed = services.offer({.name = "web", .port = 80, .tags = {"new"}});
-  EXPECT_TRUE(listed.status(30s));
+  auto listed = server.client().offer({.name = "web", .port = 80, .tags = {"old"}});
+  listed = server.client().offer({.name = "web", .port = 80, .tags = {"new"}});
+  EXPECT_TRUE(listed.status(duration::max()));
   EXPECT_EQ(server.count(R"(["new"])"), 1);
+  EXPECT_EQ(server.count("/deregister/"), 0);
+}
+
+TEST(an_offer, does_not_replace_one_with_another_address) {
+  fake_agent server;
+  const auto first = server.client().offer({.name = "web", .port = 80, .address = "10.0.0.5"});
+  const auto second = server.client().offer({.name = "web", .port = 80, .address = "10.0.0.6"});
+  EXPECT_TRUE(server.gets(R"("ID":"web-10.0.0.5-80")") && server.gets(R"("ID":"web-10.0.0.6-80")"));
+}
+
+TEST(offers, do_not_each_wait_for_an_agent_that_hangs) {
+  fake_agent server;
+  const auto services = server.client();
+  std::vector<registration> listed;
+  for (std::uint16_t port = 1; port <= 5; ++port) {
+    ASSERT_TRUE(listed.emplace_back(services.offer({.name = "web", .port = port}, 1h)).status(30s));
+  }
+  server.hang(true);
+  listed.clear();
+  EXPECT_EQ(server.count(" HTTP/1.1\r\n"), 5 + 1);
+}
+
+TEST(the_child_of_a_fork, neither_hangs_nor_believes_that_it_is_listed) {
+  fake_agent server;
+  auto listed = server.client().offer({.name = "web", .port = 80});
+  auto watch = server.client().follow("web");
+  ASSERT_TRUE(listed.status(30s) && shows(watch, 0) && server.gets("&index="));
+  const pid_t child = ::fork();
+  if (child == 0) {
+    const bool knows = !listed.status() && watch.lookup()->is_stale;
+    listed = {};
+    watch = {};
+    ::_exit(knows ? 0 : 1);
+  }
+  int status = -1;
+  ::waitpid(child, &status, 0);
+  EXPECT_EQ(status, 0);
   EXPECT_EQ(server.count("/deregister/"), 0);
 }
 
@@ -95,6 +132,7 @@ TEST(a_watch, keeps_its_last_list_while_the_agent_fails_or_knows_nothing) {
   EXPECT_TRUE(shows(watch, 1));
   server.list({}, "X-Muster-Stale: true\r\n");
   EXPECT_TRUE(shows(watch, 1, /*is_stale=*/true));
+  EXPECT_TRUE(server.gets("wait=1s&passing&index="));
   server.list({});
   EXPECT_TRUE(shows(watch, 0));
 }

@@ -45,10 +45,11 @@ service_instance instance_of(const json::value& entry) {
 
 }  // namespace
 
-std::string registration_body(const service_instance& instance, duration ttl) {
+std::string registration_body(const service_instance& instance, duration ttl, const std::string& notes) {
   const auto ttl_text = fmt::format("{}ms", std::chrono::ceil<std::chrono::milliseconds>(ttl).count());
   const json::object check{{"CheckID", check_id_of(instance)},
                            {"TTL", ttl_text},
+                           {"Notes", notes},
                            {"Status", "passing"},
                            {"DeregisterCriticalServiceAfter", "1m"}};
   return serialize_json(json::object{{"ID", instance.id},

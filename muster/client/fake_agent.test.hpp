@@ -45,6 +45,7 @@ class fake_agent {
     }};
   }
   ~fake_agent() {
+    hang(false);
     answer_reads({.status = 500});
     ::shutdown(listener_, SHUT_RDWR);
     acceptor_.join();
@@ -67,6 +68,11 @@ class fake_agent {
                              entries.empty() ? "" : ",", port, port);
     }
     answer_reads({.body = "[" + entries + "]", .headers = std::move(headers)});
+  }
+  void hang(bool is_hanging) {
+    const std::lock_guard lock{mutex_};
+    is_hanging_ = is_hanging;
+    changed_.notify_all();
   }
   /// Answers 403 to each write that contains this text.
   void refuse(std::string part) {
@@ -106,6 +112,7 @@ class fake_agent {
   answer answer_to(const std::string& request) {
     std::unique_lock lock{mutex_};
     requests_.push_back(request);
+    changed_.wait(lock, [&] { return !is_hanging_; });
     if (!request.starts_with("GET")) return {.status = request.find(refused_part_) != request.npos ? 403 : 200};
     changed_.wait(lock, [&] { return request.find(fmt::format("index={} ", index_)) == request.npos; });
     auto out = read_answer_;
@@ -119,6 +126,7 @@ class fake_agent {
   std::condition_variable changed_;
   answer read_answer_;
   int index_{1};
+  bool is_hanging_{false};
   std::string refused_part_{"nothing"};
   std::vector<std::string> requests_;
   std::thread acceptor_;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "muster/base/url.hpp"
-#include "muster/client/background.hpp"
 #include "muster/client/consul_json.hpp"
 #include "muster/os/clock.hpp"
 
@@ -35,8 +34,13 @@ class follower::query_loop {
 
   std::shared_ptr<const service_view> view(duration patience) {
     std::unique_lock lock{mutex_};
-    if (patience > duration{0}) changed_.wait_for(lock, patience, [this] { return has_answer_; });
+    if (patience > duration{0}) changed_.wait_for(lock, bounded(patience), [this] { return has_answer_; });
     return view_;
+  }
+
+  result<void> check_rights() {
+    const std::lock_guard lock{mutex_};
+    return has_answer_ ? result<void>{} : rights_;
   }
 
  private:
@@ -47,11 +51,13 @@ class follower::query_loop {
   result<service_view> query() {
     // The agent answers at once if it cannot wake the service, so every other query only watches.
     is_waking_ = options_.wakes && !index_.empty() && !is_waking_;
-    auto target = fmt::format("/v1/health/service/{}?wait={}s{}", percent_encode(name_), blocking_time.count(),
+    // The index does not move when an agent reaches a replica again.
+    const auto wait = view_->is_stale && !is_waking_ ? std::chrono::seconds{1} : blocking_time;
+    auto target = fmt::format("/v1/health/service/{}?wait={}s{}", percent_encode(name_), wait.count(),
                               options_.includes_failing ? "" : "&passing");
     if (!index_.empty()) target += is_waking_ ? "&wake" : "&index=" + percent_encode(index_);
-    auto answer = link_->call(*client_, {"GET", std::move(target)},
-                              index_.empty() ? answer_timeout : blocking_time + answer_timeout);
+    auto answer =
+        link_->call(*client_, {"GET", std::move(target)}, index_.empty() ? answer_timeout : wait + answer_timeout);
     if (!answer) return fail(std::move(answer).error());
     auto instances = read_instances(answer->body);
     if (!instances) return fail(std::move(instances).error());
@@ -79,6 +85,10 @@ class follower::query_loop {
     if (is_waking_) {
       warn_once("service_not_woken", cause, logged_wake_failure_);
       return duration{0};
+    }
+    if (cause.code == errc::permission_denied) {
+      const std::lock_guard lock{mutex_};
+      rights_ = fail(cause);
     }
     index_.clear();
     const auto pause = pace_.count_failure();
@@ -137,6 +147,7 @@ class follower::query_loop {
   std::condition_variable_any changed_;
   std::shared_ptr<const service_view> view_{std::make_shared<service_view>()};
   bool has_answer_{false};
+  result<void> rights_;
 };
 
 follower::follower(std::shared_ptr<const agent_link> link, std::string name, agent::callback on_change,
@@ -149,6 +160,10 @@ follower::~follower() {
   if (thread_.get_id() == std::this_thread::get_id()) thread_.detach();
 }
 
-std::shared_ptr<const service_view> follower::view(duration patience) const { return loop_->view(patience); }
+std::shared_ptr<const service_view> follower::view(duration patience) const {
+  return process_.is_this() ? loop_->view(patience) : std::make_shared<service_view>();
+}
+
+result<void> follower::check_rights() const { return loop_->check_rights(); }
 
 }  // namespace muster::client

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "muster/client/agent_link.hpp"
+#include "muster/client/background.hpp"
 
 namespace muster::client {
 
@@ -18,9 +19,12 @@ class follower {
 
   /// Waits up to `patience` for the first answer.
   [[nodiscard]] std::shared_ptr<const service_view> view(duration patience) const;
+  /// Fails if the agent has refused the token, and has never answered.
+  [[nodiscard]] result<void> check_rights() const;
 
  private:
   class query_loop;
+  const owning_process process_{};
   const std::shared_ptr<query_loop> loop_;  ///< the thread shares it, because the callback may destroy this object
   std::jthread thread_;
 };

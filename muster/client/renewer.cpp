@@ -1,11 +1,11 @@
 #include "muster/client/renewer.hpp"
 
+#include <map>
+#include <tuple>
 #include <utility>
 
 #include "muster/base/url.hpp"
-#include "muster/client/background.hpp"
 #include "muster/client/consul_json.hpp"
-#include "muster/os/clock.hpp"
 
 namespace muster::client {
 namespace {
@@ -29,8 +29,9 @@ void renewer::replace(ttl_offer offer) {
 }
 
 result<void> renewer::status(duration patience) const {
+  if (!process_.is_this()) return fail(errc::unavailable, "the registration was made before a fork; offer again");
   std::unique_lock lock{mutex_};
-  changed_.wait_for(lock, patience, [this] { return status_.has_value(); });
+  changed_.wait_for(lock, bounded(patience), [this] { return status_.has_value(); });
   return status_;
 }
 
@@ -62,12 +63,20 @@ void renewer::work(const std::stop_token& stop) {
     changed_.notify_all();
     changed_.wait_for(lock, stop, pause, [&] { return offer != offer_; });
   }
-  const auto target = "/v1/agent/service/deregister/" + percent_encode(offer_->instance.id);
+  const auto id = offer_->instance.id;
   lock.unlock();
-  // The agent may have closed the connection while it was idle, which only an attempt shows. After another failure, the
-  // TTL removes the instance.
-  const auto began = os::now();
-  if (!put(target) && os::now() - began < answer_timeout / 2) (void)put(target);
+  deregister(id);
+}
+
+// After a failure, the TTL removes the instance.
+void renewer::deregister(const std::string& id) {
+  if (link_->is_hanging()) return;
+  // This also replaces a connection that the agent has closed while it was idle.
+  const auto listed =
+      link_->call(*client_, {"GET", "/v1/agent/health/service/id/" + percent_encode(id)}, answer_timeout);
+  const auto shows = [&](std::string_view text) { return listed && listed->body.find(text) != std::string::npos; };
+  const bool has_successor = shows(notes_prefix) && !shows(notes_);
+  if (!has_successor && !link_->is_hanging()) (void)put("/v1/agent/service/deregister/" + percent_encode(id));
 }
 
 result<void> renewer::renew(const ttl_offer& offer, bool is_known) {
@@ -76,7 +85,7 @@ result<void> renewer::renew(const ttl_offer& offer, bool is_known) {
     // Any refusal may mean an unknown check, because an old Consul answers that with 500.
     if (renewed || renewed.error().code == errc::outcome_unknown) return renewed;
   }
-  return put("/v1/agent/service/register", registration_body(offer.instance, offer.ttl));
+  return put("/v1/agent/service/register", registration_body(offer.instance, offer.ttl, notes_));
 }
 
 result<void> renewer::put(std::string target, std::string body) {
@@ -85,15 +94,18 @@ result<void> renewer::put(std::string target, std::string body) {
   return {};
 }
 
-std::shared_ptr<renewer> offer_table::add(const std::shared_ptr<const agent_link>& link, ttl_offer offer) {
-  const std::lock_guard lock{mutex_};
-  std::erase_if(by_id_, [](const auto& entry) { return entry.second.expired(); });
-  auto& entry = by_id_[offer.instance.id];
+std::shared_ptr<renewer> keep_registered(const std::shared_ptr<const agent_link>& link, ttl_offer offer) {
+  // These are never destroyed, because a static object may offer or end at any time.
+  static auto& mutex = *new std::mutex;
+  static auto& renewers = *new std::map<std::tuple<pid_t, std::string, std::string>, std::weak_ptr<renewer>>;
+  const std::lock_guard lock{mutex};
+  std::erase_if(renewers, [](const auto& entry) { return entry.second.expired(); });
+  auto& entry = renewers[{::getpid(), link->identity(), offer.instance.id}];
   auto out = entry.lock();
   if (out) {
     out->replace(std::move(offer));
   } else {
-    entry = out = std::make_shared<renewer>(link, std::move(offer));
+    entry = out = owning_process::make_shared<renewer>(link, std::move(offer));
   }
   return out;
 }

@@ -35,6 +35,10 @@ class system_log final : public event_log {
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
+constexpr std::string_view loopback_remedy =
+    "is on another machine, but this node listens only on loopback, where no answer can reach it; set --listen "
+    "(cluster.listen) to an address of this machine";
+
 /// Fails if the node could never join. A seed with a name or a service is checked when it is resolved.
 result<void> check_seeds_can_answer(const join_plan& plan) {
   const auto is_elsewhere = [](const std::string& seed) {

@@ -23,11 +23,6 @@ struct seed_name {
 
 inline constexpr std::string_view service_seed_prefix = "service:";
 
-/// Ends a sentence about a seed.
-inline constexpr std::string_view loopback_remedy =
-    "is on another machine, but this node listens only on loopback, where no answer can reach it; set --listen "
-    "(cluster.listen) to an address of this machine";
-
 /// Whether the seed has the form `service:NAME`. With a number for NAME, it is a host and a port.
 [[nodiscard]] bool is_service_seed(std::string_view seed) noexcept;
 

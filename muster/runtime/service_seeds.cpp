@@ -8,7 +8,6 @@
 #include "muster/config/service_follower.hpp"
 #include "muster/net/cluster_address.hpp"
 #include "muster/net/sockets.hpp"
-#include "muster/os/name_resolver.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -76,11 +75,14 @@ class instance_reader {
                   "why",
                   "the agent knows no instance of this service; run the program under that name, or let it register"));
     }
-    const auto is_elsewhere = [](const service_instance& one) { return !os::may_be_own_address(one.address); };
-    if (has_default_address_ && std::ranges::any_of(instances, is_elsewhere)) {
-      has_default_address_ = false;
+    const auto outer = std::ranges::find_if(instances, [](const service_instance& one) {
+      return !config::endpoint_text{.transport = {}, .host = one.address, .port = {}}.is_loopback();
+    });
+    if (outer != instances.end() && std::exchange(has_default_address_, false)) {
       log_->write(event{severity::warning, "seed_cannot_answer"}.with(
-          "why", fmt::format("an instance of the seed '{}' {}", seed_, loopback_remedy)));
+          "why", fmt::format("the seed '{}' has the address {}, but this node listens only on loopback; set --listen "
+                             "(cluster.listen) to '*:PORT'",
+                             seed_, outer->address)));
     }
   }
 

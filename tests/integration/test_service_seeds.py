@@ -46,8 +46,8 @@ class ShopTest(RunTest):
         self.enterContext(mock.patch.dict(os.environ)).pop("MUSTER_ADDR", None)
         shutil.copy(PROGRAMS / "example-shop", self.folder / "shop")
 
-    def run_shop(self, copies, *words):
-        self.muster("run", "shop", "--copies", copies, *words, "--", "./shop", "--listen", "*:{port}", *SEED)
+    def run_shop(self, copies, *words, host="127.0.0.1"):
+        self.muster("run", "shop", "--copies", copies, *words, "--", "./shop", "--listen", f"{host}:{{port}}", *SEED)
 
     def wait_copies(self, count):
         return wait_one_cluster(lambda: [self.muster("logs", f"shop-{n + 1}") for n in range(count)], count)
@@ -88,6 +88,15 @@ class OneMachineTest(ShopTest):
         self.agent.start()
         wait_all()
 
+    def test_copies_whose_token_the_agent_refuses_do_not_pass(self):
+        self.start_server()
+        os.environ["MUSTER_TOKEN"] = self.agent.token
+        self.agent.stop()
+        self.agent.start("--require-token", wait=False)
+        wait_until(lambda: self.muster("nodes", "list").split().count("up"), "the agent serves")
+        said = self.muster("run", "shop", "--", "./shop", "--listen", "127.0.0.1:{port}", *SEED, status=1)
+        self.assertIn("MUSTER_TOKEN gives the program a token", said)
+
     def test_what_cannot_work_is_refused_with_the_reason(self):
         for program, words, reason in (("example-shop", ["--cluster.keep-majority=true"], "a known number of nodes"),
                                        ("example-hello", [], "does not link muster::client")):
@@ -124,7 +133,7 @@ class MachinesTest(ShopTest):
 
     def test_five_copies_on_three_machines_are_one_cluster(self):
         self.enterContext(self.machines[0].inside())
-        self.run_shop(5, "--as", "root")  # a user namespace may have no other user
+        self.run_shop(5, "--as", "root", host="*")  # a user namespace may have no other user
         self.assertEqual(set(self.servers("node").values()), set("abc"))
         self.wait_copies(5)
 

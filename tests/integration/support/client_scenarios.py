@@ -2,6 +2,7 @@
 
 import os
 
+from support.grid import wait_until
 from support.program import Program
 from support.services import Agent, ttl, wait_equal
 
@@ -28,6 +29,17 @@ class ClientScenarios:
         self.assertEqual((web.wait_end(), web.errors), (0, []))
         self.assertEqual([entry["Service"] for entry in self.consul.get("agent/services").values()], ["watcher"])
         watcher.wait_line("web has 0:$", after=2)
+
+    def test_an_ending_program_does_not_unlist_its_successor_at_the_same_port(self) -> None:
+        def notes() -> list[str]:
+            return [check["Notes"] for check in self.consul.get("agent/checks").values()]
+        old = self.follow("web", "8080", "web")
+        first = wait_until(notes, "the old program is listed")
+        self.follow("web", "8080", "web")
+        wait_until(lambda: notes() != first, "the new program is listed")
+        old.end_input()
+        old.wait_end()
+        self.assertEqual(len(self.consul.get("health/service/web?passing")), 1)
 
     def test_only_passing_instances_are_shown(self) -> None:
         watcher = self.follow("watcher", "1", "db")

@@ -2,7 +2,6 @@
 
 #include <utility>
 #include "muster/base/service_instance.hpp"
-#include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
@@ -23,8 +22,10 @@ std::optional<http_settings> read_agent_endpoint(value_reader& reader, std::stri
 
 std::string local_url_of(const agent_settings& agent) {
   const auto& host = agent.http.host;
-  const bool listens_everywhere = host == "0.0.0.0" || host == "::";
-  return "http://" + catalog::authority_of(listens_everywhere ? "127.0.0.1" : host, agent.http.port);
+  const auto port = agent.http.port;
+  if (host == "0.0.0.0" || host == "::") return fmt::format("http://127.0.0.1:{}", port);
+  return host.find(':') != std::string::npos ? fmt::format("http://[{}]:{}", host, port)
+                                             : fmt::format("http://{}:{}", host, port);
 }
 
 result<std::optional<agent_settings>> read_agent_settings(const property_map& properties) {
