@@ -212,14 +212,14 @@ class ObserverTest(NodeTest):
         self.grid.open_gate("a")
         wait_until(lambda: server_states(observers)[-1] == State.Destroyed, "the server is destroyed")
 
-    def test_a_removed_inactive_server_is_reported_as_destroyed_only_once(self) -> None:
+    def test_a_removed_inactive_server_is_reported_as_destroying_and_then_as_destroyed(self) -> None:
         self.start_grid()
         self.deploy(server("a"))
         observers = observe(self.new_session(self.master))
         self.admin.removeApplication("app")
         self.node.stop()
         observers.wait("Node", "nodeDown")
-        self.assertEqual(server_states(observers), [State.Destroyed])
+        self.assertEqual(server_states(observers), [State.Destroying, State.Destroyed])
 
     def test_reports_that_reach_a_replica_together_are_not_merged(self) -> None:
         self.start_grid(has_slave=True)

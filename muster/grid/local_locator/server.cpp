@@ -8,6 +8,7 @@
 #include <utility>
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
+#include "muster/grid/ice/locate/registry_alias.hpp"
 #include "muster/grid/local_locator/answer_table.hpp"
 #include "muster/grid/local_locator/listener.hpp"
 #include "muster/grid/local_locator/own_servers.hpp"
@@ -23,6 +24,13 @@ namespace {
 constexpr duration answers_save_interval = std::chrono::seconds{10};
 /// For a client to close its connection when it is asked to.
 constexpr duration close_wait_max = std::chrono::milliseconds{250};
+
+/// `icegridadmin` tries to log in here when it cannot call the master.
+constexpr const char* no_sessions =
+    "this is an agent's local locator, which has no sessions, and the client cannot call the master; if the grid uses "
+    "TLS, add --Ice.Plugin.IceSSL=IceSSL:createIceSSL --IceSSL.CAs=FILE with the grid's ca.pem, and give a token as "
+    "the "
+    "password; if the master is away, add -r with the name of a replica";
 
 bool is_for_adapter(const ice_request& request) {
   return request.target.name == "Locator" && request.operation == "findAdapterById";
@@ -133,6 +141,8 @@ class threaded_server final : public server {
   void take(const call_pointer& call) {
     const auto& request = call->request;
     const auto* types = types_of(request);
+    if (types == nullptr && request.target.name == ice::registry_alias)
+      return call->answer(ice_answer::failure(no_sessions));
     if (types == nullptr) return call->answer({reply_status::no_object});
     try {
       if (ice_answer answer; types->answer(request.operation, request.params, answer.body)) return call->answer(answer);

@@ -86,8 +86,12 @@ std::size_t position_after(round_robin_turn last, const candidates& list, const 
     const auto next = std::upper_bound(list.begin(), list.end(), candidate{&member.entry}, has_lower_id);
     return static_cast<std::size_t>(next - list.begin()) % list.size();
   }
-  // An update has removed that member, so the one after it has moved into its place.
-  return position % list.size();
+  // An update has removed that member. If the one after it is gone too, the round begins anew, as IceGrid's does in a
+  // group that was empty.
+  const auto successor = std::find_if(list.begin(), list.end(), [&](const candidate& member) {
+    return static_cast<std::uint16_t>(member_hash(member.id())) == last.successor;
+  });
+  return static_cast<std::size_t>(successor - list.begin()) % list.size();
 }
 
 // Chooses the next member of `list`, records the choice in `last_turn`, and returns the member's index.
@@ -96,7 +100,8 @@ std::size_t take_turn(std::atomic<round_robin_turn>& last_turn, const candidates
   auto last = last_turn.load(std::memory_order_relaxed);
   while (true) {
     const auto position = position_after(last, list, group);
-    const round_robin_turn next{member_hash(list[position].id()), static_cast<std::uint32_t>(position)};
+    const round_robin_turn next{member_hash(list[position].id()), static_cast<std::uint16_t>(position),
+                                static_cast<std::uint16_t>(member_hash(list[(position + 1) % list.size()].id()))};
     if (last_turn.compare_exchange_weak(last, next, std::memory_order_relaxed)) return position;
   }
 }

@@ -259,6 +259,15 @@ TEST(find_adapter, round_robin_skips_no_member_when_an_update_removes_the_one_be
   EXPECT_EQ(turns_in({all, all, without_m2, without_m2}), (std::vector{1, 2, 3, 1}));
 }
 
+TEST(find_adapter, round_robin_begins_with_the_first_member_when_all_have_been_replaced) {
+  view_builder others;
+  others.application(application("app", "G", policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"),
+                                 {{.adapter = "n1", .group = "G"}, {.adapter = "n2", .group = "G"}}));
+  others.active("n1", dummy({11})).active("n2", dummy({12}));
+  const auto all = in_turn({1, 2, 3});
+  EXPECT_EQ(turns_in({all, all, others, others}), (std::vector{1, 2, 11, 12}));
+}
+
 TEST(find_adapter, round_robin_takes_turns_among_the_members_of_a_silent_node) {
   auto silent = in_turn({1, 2, 3});
   silent.node("n", node_presence::silent);

@@ -11,8 +11,9 @@ namespace muster::locator {
 
 /// The member that round robin has chosen last in a replica group.
 struct alignas(std::uint64_t) round_robin_turn {
-  std::uint32_t member{0};    ///< a hash of its adapter id
-  std::uint32_t position{0};  ///< its index among the members that could be chosen then
+  std::uint32_t member{0};     ///< a hash of its adapter id
+  std::uint16_t position{0};   ///< its index among the members that could be chosen then; only a hint
+  std::uint16_t successor{0};  ///< a part of the hash of the member after it
 };
 
 /// Keeps the last turn of each replica group that has round-robin balancing. Lock-free; any thread may use it.

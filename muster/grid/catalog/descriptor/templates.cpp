@@ -22,7 +22,7 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
     std::set<std::string_view> parameter_names;
     for (const auto& parameter : definition.parameters) {
       if (!parameter_names.insert(parameter).second) {
-        scope.refuse(fmt::format("duplicate parameter {}", quote_value(parameter)));
+        scope.refuse(fmt::format("duplicate parameters named {}", quote_value(parameter)));
       }
     }
   }

@@ -165,7 +165,7 @@ TEST(validate, matches_an_instance_with_its_template) {
   EXPECT_EQ(error_after([](auto& app) { app.serverTemplates["Template"].parameters.push_back("x"); }),
             instance_prefix + "parameter `x': it has no value and no default");
   EXPECT_EQ(error_after([](auto& app) { app.serverTemplates["Template"].parameters.push_back("index"); }),
-            application_prefix + "server template `Template': duplicate parameter `index'");
+            application_prefix + "server template `Template': duplicate parameters named `index'");
   EXPECT_NE(error_after([](auto& app) { first_instance(app).servicePropertySets["None"]; }), "");
   EXPECT_NE(error_after([](auto& app) { app.serverTemplates["Template"] = app.serviceTemplates["Service"]; }), "");
 }

@@ -156,8 +156,13 @@ notification_list changes_of(const deployment::grid_state& before, const deploym
     const auto* old_status = find_status(before, node, id);
     const auto* new_status = find_status(after, node, id);
     if (old_status == new_status) continue;
-    append_server_changes(list, node, old_status != nullptr ? *old_status : inactive_status,
-                          new_status != nullptr ? *new_status : destroyed_status);
+    const auto* shown = old_status != nullptr ? old_status : &inactive_status;
+    // As in Ice 3.7, a server is destroying before it is destroyed, even if it has no process to end.
+    const server_status destroying_status{.id = id, .state = server_state::destroying, .is_enabled = shown->is_enabled};
+    if (new_status == nullptr && shown->state != server_state::destroying) {
+      append_server_changes(list, node, *std::exchange(shown, &destroying_status), destroying_status);
+    }
+    append_server_changes(list, node, *shown, new_status != nullptr ? *new_status : destroyed_status);
   }
   return list;
 }

@@ -20,13 +20,13 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
 }
 
 /// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
-/// room for the headers of the reply. Ice.MessageSizeMax is at least 1 KB, so a smaller `size` cannot be that limit and
-/// is left unchanged.
+/// room for the headers of the reply. Up to 1 KB, `size` is taken to be no such limit, and cuts the file exactly where
+/// IceGrid does.
 std::uint32_t chunk_bytes_for(int size) {
-  constexpr std::uint32_t smallest_message_limit = 1024;
+  constexpr std::uint32_t exact_bytes_max = 1024;
   constexpr std::uint32_t header_bytes = 64;
   const auto requested_bytes = std::min(static_cast<std::uint32_t>(size), node_protocol::chunk_bytes_max);
-  return requested_bytes < smallest_message_limit ? requested_bytes : requested_bytes - header_bytes;
+  return requested_bytes <= exact_bytes_max ? requested_bytes : requested_bytes - header_bytes;
 }
 
 }  // namespace

@@ -45,13 +45,16 @@ tl::unexpected<error> failure_to(const std::string& action, int errno_value) {
   }
 }
 
+/// The refusals name the exception that IceGrid prints in this case, because scripts look for it.
 result<file_descriptor> lock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / lock_name;
   file_descriptor fd{::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, lock_mode)};
   if (!fd) return failure_to(fmt::format("write in the database directory '{}'", directory.string()), errno);
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno == EWOULDBLOCK) {
-      return fail(errc::locked, "the database directory '{}' is in use by {}: each replica needs its own directory",
+      return fail(errc::locked,
+                  "the database directory '{}' is in use by {}: each replica needs its own directory "
+                  "(IceUtil::FileLockException)",
                   directory.string(), lock_owner(fd.get()));
     }
     return fail(errc::io_error, "cannot lock '{}': {}", name.string(), system_message(errno));
@@ -73,7 +76,9 @@ result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   whole_file.l_type = F_RDLCK;
   if (::fcntl(fd.get(), F_OFD_SETLK, &whole_file) == 0) return fd;
   if (errno != EAGAIN && errno != EACCES) return failure_to(fmt::format("lock '{}'", name.string()), errno);
-  return fail(errc::locked, "the database directory '{}' is in use by a stock icegridregistry ({}); stop it first",
+  return fail(errc::locked,
+              "the database directory '{}' is in use by a stock icegridregistry ({}); stop it first "
+              "(IceUtil::FileLockException)",
               directory.string(), lock_owner(fd.get()));
 }
 

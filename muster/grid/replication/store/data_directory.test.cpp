@@ -59,9 +59,9 @@ TEST(data_directory, has_one_owner_and_names_it_to_others) {
   const scratch_directory scratch;
   auto first = data_directory::acquire(scratch.path());
   ASSERT_TRUE(first);
-  EXPECT_EQ(acquire_error(scratch.path(), errc::locked), "the database directory '" + scratch.path().string() +
-                                                             "' is in use by process " + std::to_string(::getpid()) +
-                                                             ": each replica needs its own directory");
+  EXPECT_EQ(acquire_error(scratch.path(), errc::locked),
+            "the database directory '" + scratch.path().string() + "' is in use by process " +
+                std::to_string(::getpid()) + ": each replica needs its own directory (IceUtil::FileLockException)");
   first = fail(errc::not_found, "gone");  // Overwriting `first` releases the lock.
   EXPECT_TRUE(data_directory::acquire(scratch.path())) << "a lock file that its owner left behind locks nothing";
 }
