@@ -409,12 +409,23 @@ void replica_front_ends::start() {
 
 // --- The process ---
 
+result<void> registry_process::hold_clients_for_icegrid(const os::data_directory& directory) {
+  if (!setup_.bridge) return {};
+  const auto file = ice::first_contact_file(directory.path());
+  std::error_code ignored;
+  const bool is_new = !std::filesystem::exists(directory.database_file(), ignored);
+  if (auto saved = is_new ? file.save({}) : result<void>{}; !saved) return saved;
+  if (std::filesystem::exists(file.path, ignored)) setup_.bridge->await_first_contact([file] { file.remove(); });
+  return {};
+}
+
 result<void> registry_process::open_storage() {
   auto directory = os::data_directory::acquire(setup_.settings.database.path);
   if (!directory) {
     const auto& cause = directory.error();
     return fail(cause.code, "IceGrid.Registry.LMDB.Path={}: {}", setup_.settings.database.path, cause.message);
   }
+  if (auto held = hold_clients_for_icegrid(*directory); !held) return held;
   auto store = open_replica_database(storage_.emplace(*std::move(directory)).directory, setup_.settings, setup_.log);
   if (!store) return fail(std::move(store).error());
   storage_->store = *std::move(store);
@@ -427,8 +438,9 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   auto& core = core_.emplace(setup_, *storage_);
   if (auto opened = core.open(std::move(on_ready), node_); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
-  const auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
-  auto import = ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service());
+  auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
+  auto import =
+      ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service(), setup_.log);
   if (!import) return fail(import.error());
   import_ = *std::move(import);
   if (auto opened = front_ends.open(pages()); !opened) return opened;
@@ -489,6 +501,7 @@ os::health registry_process::health() const {
   if (certificate_warning && config::has_only_tls(setup_.properties, setup_.settings.endpoints.client)) {
     out.is_serving = false;
   }
+  if (out.trouble.empty() && setup_.bridge && !core_->host().is_open()) out.trouble = setup_.bridge->trouble();
   if (out.trouble.empty()) out.trouble = certificate_warning.value_or(setup_.tls_warning);
   return out;
 }

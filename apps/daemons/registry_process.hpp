@@ -198,6 +198,8 @@ class registry_process final : public daemon_process {
 
  private:
   [[nodiscard]] result<void> open_storage();
+  /// A replica that has never reached IceGrid knows no stock server, so its clients are better off at a stock slave.
+  [[nodiscard]] result<void> hold_clients_for_icegrid(const os::data_directory& directory);
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] os::health health() const;
 

@@ -37,8 +37,9 @@ class MoveTest(NodeTest):
         self.grid = self.enterContext(MovingGrid())
         self.addCleanup(self._keep_logs)
 
-    def start_icegrid(self, *others: IceGrid.ServerDescriptor, has_slave: bool = False) -> None:
-        self.grid.start_icegrid(shop(*others), has_slave)
+    def start_icegrid(self, *others: IceGrid.ServerDescriptor, has_slave: bool = False,
+                      collocated: str | None = None) -> None:
+        self.grid.start_icegrid(shop(*others), has_slave, collocated)
         self.stock, self.master = self.grid.stock_master, self.grid.master
         self.node1, self.node2 = self.grid.nodes
         for node in self.grid.nodes:
@@ -80,7 +81,7 @@ class MoveTest(NodeTest):
         wait_until(has_these_nodes, f"{nodes} remain")
 
 
-class GuideTest(MoveTest):
+class CalledMoveTest(MoveTest):
     def setUp(self) -> None:
         super().setUp()
         self.steps: list[tuple[float, str]] = []
@@ -105,6 +106,13 @@ class GuideTest(MoveTest):
         return (f"{call.ended_at - began_at:.3f} s into '{step}', the {call.client} client of {call.target} "
                 f"after {call.ended_at - call.began_at:.3f} s: {call.failure}")
 
+    def assert_no_other_call_has_failed(self) -> None:
+        failed = [call for call in self.callers.calls() if call.failure]
+        unexpected = [self.describe(call) for call in failed if not self.is_during_own_restart(call)]
+        self.assertFalse(len(unexpected), "\n".join(unexpected[:30]))
+
+
+class GuideTest(CalledMoveTest):
     def follow_guide(self) -> None:
         grid = self.grid
         with self.step("import"):
@@ -150,8 +158,7 @@ class GuideTest(MoveTest):
         for kind, is_group in (("groups", True), ("single servers", False)):
             made, lost = (sum((call.target in GROUPS) == is_group for call in some) for some in (calls, failed))
             print(f"{lost} of {made} calls to {kind} have failed", file=sys.stderr)
-        unexpected = [self.describe(call) for call in failed if not self.is_during_own_restart(call)]
-        self.assertFalse(len(unexpected), "\n".join(unexpected[:30]))
+        self.assert_no_other_call_has_failed()
         # A server has started once in IceGrid, and once for each move of its node.
         for name, starts in (("member-node1", 4), ("single-node1", 4), ("member-node2", 2), ("single-node2", 2)):
             self.assertEqual(self.grid.journal(name).count("started"), starts, name)
@@ -259,9 +266,8 @@ class StatusTest(MoveTest):
         self.assertEqual(self.ask("single-node1.Hello", self.master), "single-node1")
 
     def test_a_property_that_leads_to_muster_itself_shows_and_causes_no_loop(self) -> None:
-        self.start_icegrid()
-        self.grid.import_data()
-        self.grid.give_stock_master_another_port()
+        self.begin_move()
+        self.master.stop()
         self.grid.start_master(**{LOCATOR_PROPERTY: self.grid.locator})
         self.assertIsNone(self.locator(self.master).findAdapterById("single-node1.Hello"))
         self.wait_status(f"{LOCATOR_PROPERTY} leads to Muster")
@@ -368,6 +374,8 @@ class ImportTest(MoveTest):
         admin.updateObject(self.proxy("changed", 2))
         self.grid.give_stock_master_another_port()
         # Muster must read these changes only after its own.
+        self.grid.start_master(**{PASSWORD_PROPERTY: "mistyped"})  # it takes clients only once it has reached IceGrid
+        self.master.stop()
         self.stock.suspend()
         self.grid.start_master()
         for name, port in (("changed", 3), ("restored", 1), ("removed", None), ("added", 3)):

@@ -51,16 +51,21 @@ void declare_import(verb_parser& verb, db_command& parsed) {
                   "FILE was written by `muster db export` or `icegriddb --export`, and has up to 1 GiB; - means "
                   "standard input. DATABASE is a new directory, or the database of a stopped master.")
       ->type_name("FILE DATABASE");
-  const auto* locator = verb.add_value("--from-icegrid", "LOCATOR", out.source,
-                                       "Read the data from this running registry instead of FILE. Ice's properties, "
-                                       "given as --Name=Value, say how to log in.");
+  const auto* locator = verb.add_value(
+      "--from-icegrid", "LOCATOR", out.source,
+      "Read the data from this running registry instead of FILE. Ice's properties, "
+      "given as --Name=Value, say how to log in. It warns of IceGrid's settings that would break a move.");
+  verb.add_value(
+      "--icegrid-config", "FILE", out.stock_files,
+      "The configuration of one of IceGrid's registries, if that does not show its properties. May be repeated.");
   verb.add_flag("--replace", out.replaces, "Replace the data that is already in the database.");
   verb.add_flag("--skip-invalid", out.skips_invalid, "Skip invalid entries, and list them.");
   add_json_option(verb, out.writes_json);
   verb.accept_properties(out.properties);
   verb.on_parsed([&, locator]() -> result<void> {
     out.is_from_registry = locator->count() != 0;
-    if (paths.size() != (out.is_from_registry ? 1U : 2U) || (!out.is_from_registry && !out.properties.empty())) {
+    if (paths.size() != (out.is_from_registry ? 1U : 2U) ||
+        (!out.is_from_registry && !(out.properties.empty() && out.stock_files.empty()))) {
       return fail(errc::invalid_argument,
                   "expected FILE DATABASE, or --from-icegrid LOCATOR DATABASE with properties; muster db import --help "
                   "explains it");

@@ -38,6 +38,7 @@ struct import_database {
   bool skips_invalid{};
   std::vector<std::pair<std::string, std::string>> properties;
   bool writes_json{};
+  std::vector<std::string> stock_files{};  ///< --icegrid-config
 };
 struct show_database {
   std::string database;

@@ -3,6 +3,7 @@
 #include <Ice/Initialize.h>
 #include <fmt/ranges.h>
 
+#include "apps/commands/db/move_survey.hpp"
 #include "apps/commands/registry_login.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
@@ -12,7 +13,6 @@
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/ice/admin/data_transfer.hpp"
-#include "muster/grid/ice/move/import_notes.hpp"
 #include "muster/grid/registry/database_content.hpp"
 #include "muster/grid/registry/import_commit.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
@@ -99,29 +99,10 @@ result<void> export_data(const config::export_database& command) {
   return {};
 }
 
-result<ice::import_notes> take_notes(const ice::admin_client& client, const transfer::registry_data& data,
-                                     const transfer::proxy_text_codec& proxies) {
-  auto servers = ice::read_server_states(client);
-  const auto deployed = transfer::build_catalog(data.applications);
-  if (!servers) return fail(servers.error());
-  const auto warn_of = [](const std::vector<std::string>& ids, std::string_view text) {
-    if (!ids.empty()) print_warning(import_program, fmt::format("{}: {}", text, fmt::join(ids, ", ")));
-  };
-  std::erase_if(servers->running, [&](const std::string& id) {
-    const auto* server = deployed ? deployed->find_server(id) : nullptr;
-    return server == nullptr ||
-           !(server->entry.server->activation.empty() || server->entry.server->activation == "manual");
-  });
-  warn_of(servers->disabled, "these servers are disabled, and stay so");
-  warn_of(servers->running, "these manual servers run, and you must start them again when their nodes have moved");
-  warn_of(servers->unknown, "these servers may be disabled, but their nodes do not answer");
-  return ice::import_notes{std::move(servers->disabled), ice::dynamic_entries::of(data, proxies)};
-}
-
-/// Sets `notes` if the source is a running registry.
+/// Sets `survey` if the source is a running registry.
 result<transfer::registry_data> read_source(const config::import_database& command,
                                             const Ice::CommunicatorPtr& communicator,
-                                            std::optional<ice::import_notes>& notes) {
+                                            std::optional<move_survey>& survey) {
   if (command.is_from_registry) {
     if (const auto locator = config::parse_proxy(command.source); !locator) {
       return fail(errc::invalid_argument,
@@ -134,9 +115,10 @@ result<transfer::registry_data> read_source(const config::import_database& comma
     if (!login.client()) return fail(login.client().error());
     const auto proxies = ice::make_proxy_text_codec(communicator);
     auto data = ice::read_registry(*login.client(), proxies);
-    auto taken = data ? take_notes(*login.client(), *data, proxies) : fail(data.error());
+    auto taken = data ? move_survey::take(*login.client(), *data, proxies, command.stock_files) : fail(data.error());
     if (!taken) return fail(taken.error());
-    notes = *std::move(taken);
+    for (const auto& warning : taken->warnings) print_warning(import_program, warning);
+    survey = *std::move(taken);
     return data;
   }
   if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
@@ -189,8 +171,8 @@ result<bool> store_import(const config::import_database& command, const os::data
 result<void> import_data(const config::import_database& command) {
   const auto holder = communicator_for_proxies();
   if (!holder) return fail(holder.error());
-  std::optional<ice::import_notes> notes;
-  auto data = read_source(command, holder->communicator(), notes);
+  std::optional<move_survey> survey;
+  auto data = read_source(command, holder->communicator(), survey);
   if (!data) return fail(data.error());
   const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
   if (!imported) return fail(imported.error());
@@ -208,8 +190,8 @@ result<void> import_data(const config::import_database& command) {
   }
   const bool is_new = !std::filesystem::exists(directory->database_file());
   auto stored = store_import(command, *directory, *imported, holder->communicator());
-  if (stored && !notes) ice::import_notes::remove(command.database);
-  if (const auto saved = stored && notes ? notes->save(command.database) : result<void>{}; !saved) {
+  if (stored && !survey) move_survey::remove(command.database);
+  if (const auto saved = stored && survey ? survey->save(command.database) : result<void>{}; !saved) {
     stored = fail(saved.error());
   }
   if (is_new) os::set_owner(owner, command.database);
@@ -225,7 +207,7 @@ result<void> import_data(const config::import_database& command) {
                           command.database, state_counts_text(imported->state));
   for (const auto& message : imported->skipped) text += fmt::format("left out: {}\n", message);
   text += fmt::format("left out of every import: the registry's own objects, sessions{}\n",
-                      notes ? " and allocations" : ", allocations, and which servers are disabled");
+                      survey ? " and allocations" : ", allocations, and which servers are disabled");
   print_result(command.writes_json,
                {{"database", api::to_json_text(command.database)},
                 {"outcome", has_changed ? "imported" : "unchanged"},

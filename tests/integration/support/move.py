@@ -1,6 +1,8 @@
 """A grid that moves from Debian's IceGrid to Muster as docs/guide/from-icegrid.md says, and its clients."""
 
 import dataclasses
+import os
+import re
 import shutil
 import threading
 import time
@@ -34,23 +36,35 @@ class MovingGrid(NodeGrid):
         self.properties.update({"IceGrid.Registry.AdminPermissionsVerifier": None,
                                 "IceGrid.Registry.AdminCryptPasswords": passwords})
         self._locator = ""
+        self.node_properties: dict[str, Any] = {}
+        self.secures_registrations = False  # the endpoints `Server` use TLS
+        self.collocated_node: Node | None = None  # the stock master's process runs it, in place of its own
 
     @property
     def locator(self) -> str:
         """What clients, nodes and slaves are configured with. It never changes."""
         return self._locator
 
-    def start_icegrid(self, application: IceGrid.ApplicationDescriptor, has_slave: bool = False) -> None:
+    def start_icegrid(self, application: IceGrid.ApplicationDescriptor, has_slave: bool = False,
+                      collocated: str | None = None) -> None:
         """Starts the stock replicas and the nodes of the application, and deploys it."""
         self.stock_master = self.add("Master")
         self.stock_slave = self.add("slave") if has_slave else None
         self._locator = self.locator_of(*self.replicas)
-        for replica in self.replicas:
-            replica.start()
         for name in application.nodes:
-            self.add_node(name).start(wait=False)
+            node = self.add_node(name, **self.node_properties)
+            if name == collocated:
+                self.collocated_node = node
+                os.makedirs(self.stock_master.database)
+                self.stock_master.command = lambda: ["icegridnode", "--nowarn"]  # type: ignore[method-assign]
+                self.stock_master.properties |= {**node.configuration(), "IceGrid.Node.CollocateRegistry": 1}
+        for replica in self.replicas:
+            self._secure(replica).start()
         for node in self.nodes:
-            node.wait_up()
+            if node is not self.collocated_node:
+                node.start(wait=False)
+        for node in self.nodes:
+            self._wait_known(node, *self.replicas)
         self.admin(self.stock_master).addApplication(application)
         self.master = self._add_successor(self.stock_master)
         self.slave = self._add_successor(self.stock_slave) if has_slave else None
@@ -60,12 +74,22 @@ class MovingGrid(NodeGrid):
         replica = Replica(self, f"muster-{stock.name}")
         replica.replica_name, replica.client_port = stock.replica_name, stock.client_port
         self.replicas.append(replica)
+        return self._secure(replica)
+
+    def _secure(self, replica: Replica) -> Replica:
+        if self.secures_registrations:
+            replica.properties["IceGrid.Registry.Server.Endpoints"] = f"ssl -h 127.0.0.1 -p {replica.server_port}"
         return replica
 
-    def import_data(self) -> str:
+    def import_data(self, *options: str) -> str:
         """Step 1. Returns what the import prints."""
         return muster("db", "import", "--from-icegrid", self.locator_of(self.stock_master), self.master.database,
-                      f"--IceGridAdmin.Username={USER}", f"--IceGridAdmin.Password={PASSWORD}")
+                      f"--IceGridAdmin.Username={USER}", f"--IceGridAdmin.Password={PASSWORD}", *options)
+
+    def follow_advice(self, warnings: str) -> None:
+        """Gives the stock master the lines that the import has named for step 2."""
+        for name, value in re.findall(r"set ([\w.]+)=(.*?)(?: in step 2|,|$)", warnings, re.MULTILINE):
+            self.stock_master.properties[name] = value.replace("CN=NAME", "CN=Registry")
 
     def give_stock_master_another_port(self) -> None:
         """Step 2."""
@@ -73,11 +97,15 @@ class MovingGrid(NodeGrid):
         self.stock_master.client_port = free_port()
         self.stock_master.start()
         for node in self.nodes:
-            node.wait_up(self.stock_master)
+            self._wait_known(node, self.stock_master)
 
-    def start_master(self, **overrides: Any) -> None:
+    def _wait_known(self, node: Node, *replicas: Replica) -> None:
+        for replica in replicas:
+            wait_until(lambda: self.admin(replica).pingNode(node.name), f"{replica.name} reaches {node.name}")
+
+    def start_master(self, wait: bool = True, **overrides: Any) -> None:
         """Step 3."""
-        self.master.start(**{LOCATOR_PROPERTY: self.locator_of(self.stock_master), USERNAME_PROPERTY: USER,
+        self.master.start(wait=wait, **{LOCATOR_PROPERTY: self.locator_of(self.stock_master), USERNAME_PROPERTY: USER,
                              PASSWORD_PROPERTY: PASSWORD, **overrides})
 
     def replace_slave(self) -> None:
@@ -87,7 +115,7 @@ class MovingGrid(NodeGrid):
 
     def move(self, node: Node) -> None:
         """Step 5, up to the start of the node's servers."""
-        node.stop()
+        (self.stock_master if node is self.collocated_node else node).stop()
         shutil.rmtree(_backup_of(node), ignore_errors=True)
         run("cp", "-a", node.data, _backup_of(node)).check_returncode()
         node.command = [MUSTER, "node"]
@@ -130,7 +158,8 @@ class Callers:
 
     _PAUSE_S = {"cached": 0.02, "uncached": 0.02, "new": 0.1}
 
-    def __init__(self, locator: str, targets: Sequence[str]) -> None:
+    def __init__(self, locator: str | None, targets: Sequence[str], **properties: Any) -> None:
+        self._properties = properties
         self._locator = locator
         self._is_stopped = threading.Event()
         self._calls: dict[tuple[str, str], list[Call]] = {
@@ -158,7 +187,7 @@ class Callers:
                        f"the {client} client of {target} has made {count} more calls")
 
     def _keep_calling(self, client: str, target: str) -> None:
-        properties = {"Ice__Default__InvocationTimeout": int(PATIENCE_S * 1000),
+        properties = {**self._properties, "Ice__Default__InvocationTimeout": int(PATIENCE_S * 1000),
                       "Ice__Default__LocatorCacheTimeout": 0 if client == "uncached" else -1}
         while not self._is_stopped.is_set():
             with communicator(self._locator, **properties) as ice:

@@ -150,34 +150,50 @@ class registration_relay final : public Ice::BlobjectArrayAsync {
   void ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in,
                        std::function<void(bool, const std::pair<const Ice::Byte*, const Ice::Byte*>&)> response,
                        std::function<void(std::exception_ptr)> on_failure, const Ice::Current& current) override {
-    if (!is_of_unmoved_server(current, to_view(in))) {
-      return servant_->ice_invokeAsync(in, response, on_failure, current);
-    }
+    const auto unmoved = unmoved_server_of(current, to_view(in));
+    if (!unmoved) return servant_->ice_invokeAsync(in, response, on_failure, current);
     const bytes params{in.first, in.second};
     icegrid_.call({"LocatorRegistry", current.operation, current.mode, params}, old_grid::patience::full,
                   [=, this](const std::optional<old_grid::answer>& answer) {
                     if (answer && answer->is_ok) return response(/*ok=*/true, to_range(answer->body));
+                    const auto note_loss = [=, this] {
+                      if (unmoved->is_starting) icegrid_.note_lost_registration(unmoved->server, answer);
+                    };
+                    const auto on_answer = [=](bool is_ok, const auto& body) {
+                      if (!is_ok) note_loss();
+                      response(is_ok, body);
+                    };
+                    const auto on_own_failure = [=](const std::exception_ptr& failure) {
+                      note_loss();
+                      on_failure(failure);
+                    };
                     // The node may have moved, and only lack its session for a moment.
-                    servant_->ice_invokeAsync(to_range(params), response, on_failure, current);
+                    servant_->ice_invokeAsync(to_range(params), on_answer, on_own_failure, current);
                   });
   }
 
  private:
-  [[nodiscard]] bool is_of_unmoved_server(const Ice::Current& current, byte_view params) const {
+  struct registrant {
+    std::string server;
+    bool is_starting;  ///< otherwise it withdraws its endpoints
+  };
+
+  [[nodiscard]] std::optional<registrant> unmoved_server_of(const Ice::Current& current, byte_view params) const {
     const bool has_group = current.operation == "setReplicatedAdapterDirectProxy";
     const bool is_process = current.operation == "setServerProcessProxy";
     const bool registers = has_group || is_process || current.operation == "setAdapterDirectProxy";
-    if (!registers || current.ctx.contains(old_grid::loop_guard)) return false;
-    const auto id = unwrap(has_group ? locator::read_replicated_adapter_registration(params)
-                                     : locator::read_adapter_registration(params))
-                        .params.adapter_id;
+    if (!registers || current.ctx.contains(old_grid::loop_guard)) return std::nullopt;
+    const auto wanted = unwrap(has_group ? locator::read_replicated_adapter_registration(params)
+                                         : locator::read_adapter_registration(params))
+                            .params;
     const auto state = service_.current();
     const auto& view = state->view;
-    if (const auto* server = is_process ? view.state.find_server(id) : nullptr) {
-      return !has_moved(view, server->entry.node);
-    }
-    const auto* adapter = is_process ? nullptr : view.state.find_deployed_adapter(id);
-    return adapter != nullptr && !has_moved(view, adapter->entry.node);
+    const auto* adapter = is_process ? nullptr : view.state.find_deployed_adapter(wanted.adapter_id);
+    if (!is_process && adapter == nullptr) return std::nullopt;
+    const std::string id{is_process ? wanted.adapter_id : std::string_view{adapter->entry.server}};
+    const auto* server = view.state.find_server(id);
+    if (server == nullptr || has_moved(view, server->entry.node)) return std::nullopt;
+    return registrant{id, !wanted.proxy.is_null()};
   }
 
   const std::shared_ptr<Ice::BlobjectArrayAsync> servant_;

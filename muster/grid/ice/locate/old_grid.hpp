@@ -45,6 +45,10 @@ class old_grid {
   virtual ~old_grid() = default;
 
   virtual void call(request asked, patience wait, answer_done done) = 0;
+  /// Runs `open` once this replica may take clients. It must not block.
+  virtual void when_reached(std::function<void()> open) = 0;
+  /// Neither grid has taken a registration of this stock server. `given` is IceGrid's answer, if there was one.
+  virtual void note_lost_registration(std::string server, const std::optional<answer>& given) = 0;
 };
 
 /// If the adapter, or a member of the group, is on a node that has not moved: a view in which those can start.

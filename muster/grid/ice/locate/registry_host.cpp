@@ -127,7 +127,8 @@ bool registry_host::is_closed() const {
 }
 
 void registry_host::on_serving() {
-  background_.post([this] { open(); });
+  const auto open_soon = [this] { background_.post([this] { open(); }); };
+  options_.icegrid != nullptr ? options_.icegrid->when_reached(open_soon) : open_soon();
 }
 
 void registry_host::on_awaits_founding(bool awaits) {

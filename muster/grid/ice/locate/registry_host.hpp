@@ -58,9 +58,9 @@ struct servant_context {
 ///
 /// The internal adapter binds its port in `make` and takes requests after `start`. The adapters for clients, servers
 /// and session managers are made once the replica has data to answer from, which `registry::service` reports with
-/// `on_serving`. Until then a client's connection is refused, and the client tries the next replica. Making adapters
-/// resolves names and binds ports, so it happens on the background thread. While no replica has data, the client
-/// endpoints have only a `founding_servant`.
+/// `on_serving`, and during a move once it has reached IceGrid. Until then a client's connection is refused, and the
+/// client tries the next replica. Making adapters resolves names and binds ports, so it happens on the background
+/// thread. While no replica has data, the client endpoints have only a `founding_servant`.
 class registry_host final : public registry::listener {
  public:
   /// The host's dependencies (not network ports).

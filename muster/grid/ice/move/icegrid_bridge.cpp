@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include "muster/base/ascii.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -14,6 +15,14 @@ constexpr int bridge_timeout_ms = 2000;
 constexpr duration brief_wait = std::chrono::seconds{1};
 constexpr duration doubt_time = brief_wait / 2;
 constexpr duration bridge_silence_max = std::chrono::seconds{5};
+constexpr duration refusal_shown_time = std::chrono::minutes{1};
+
+/// The type of the user exception in an answer.
+std::string exception_name_in(const bytes& body) {
+  const std::string text{body.begin(), body.end()};
+  const auto first = std::ranges::search(text, std::string_view{"::"}).begin();
+  return {first, std::find_if(first, text.end(), [](char c) { return c != ':' && !is_ascii_alphanumeric(c); })};
+}
 
 }  // namespace
 
@@ -28,6 +37,31 @@ icegrid_bridge::icegrid_bridge(const std::shared_ptr<Ice::ObjectPrx>& locator)
 void icegrid_bridge::stop() {
   strand_.stop();
   for (const auto& [id, open] : std::exchange(calls_, {})) open.done(std::nullopt);
+}
+
+void icegrid_bridge::await_first_contact(std::function<void()> remember) {
+  strand_.post([this, remember = std::move(remember)] { on_first_contact_.push_back(remember); });
+}
+
+void icegrid_bridge::when_reached(std::function<void()> open) {
+  strand_.post(
+      [this, open = std::move(open)] { on_first_contact_.empty() ? open() : on_first_contact_.push_back(open); });
+}
+
+void icegrid_bridge::note_lost_registration(std::string server, const std::optional<answer>& given) {
+  if (given) {
+    return note_refusal(
+        fmt::format("IceGrid has refused a registration of server '{}': {}", server, exception_name_in(given->body)));
+  }
+  unregistered_.with([&](auto& servers) { servers.insert(std::move(server)); });
+}
+
+void icegrid_bridge::note_refusal(std::string sentence) {
+  strand_.post([this, sentence = std::move(sentence)] {
+    refusal_ = sentence;
+    refused_at_ = strand_.now();
+    publish_trouble();
+  });
 }
 
 void icegrid_bridge::call(request asked, patience wait, answer_done done) {
@@ -55,8 +89,13 @@ old_grid::answer_done icegrid_bridge::with_memory(const bytes& params, const ans
 }
 
 void icegrid_bridge::send(std::uint64_t id, const request& asked) {
-  const auto on_failure = [this, id](const std::exception_ptr&) {
-    strand_.post([this] { silent_since_ = std::min(silent_since_, strand_.now() - doubt_time); });
+  const auto on_failure = [this, id, object = asked.object,
+                           operation = asked.operation](const std::exception_ptr& failure) {
+    if (failure) note_refusal(fmt::format("IceGrid has refused {}: {}", operation, to_text(failure)));
+    // Registrations have a port of their own, which says nothing about lookups.
+    if (object != "LocatorRegistry") {
+      strand_.post([this] { silent_since_ = std::min(silent_since_, strand_.now() - doubt_time); });
+    }
     finish(id, std::nullopt);
   };
   const auto invoke = [this, id, asked, on_failure](const std::shared_ptr<Ice::ObjectPrx>& object) {
@@ -92,31 +131,73 @@ void icegrid_bridge::tick() {
 // Only Muster knows this object, so IceGrid's answer is the exception.
 void icegrid_bridge::ping() {
   silent_since_ = std::min(silent_since_, strand_.now());
-  const auto note = [this](bool is_heard, bool is_muster, const std::string& trouble) {
-    strand_.post([=, this] {
-      is_pinging_ = false;
-      is_muster_ = is_muster;
-      if (is_heard) silent_since_ = instant_never;
-      trouble_ = std::make_shared<const std::string>(trouble);
-    });
+  const auto note = [this](bool is_muster, const std::string& failure) {
+    strand_.post([=, this] { note_ping(is_muster, failure); });
   };
   pinged_->findObjectByIdAsync(
       {"MusterReplica", locator_->ice_getIdentity().category},
       [note](const std::shared_ptr<Ice::ObjectPrx>&) {
-        note(/*is_heard=*/true, /*is_muster=*/true,
-             "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid");
+        note(/*is_muster=*/true, "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid");
       },
       [note, connection = pinged_->ice_getCachedConnection()](const std::exception_ptr& failure) {
         try {
           std::rethrow_exception(failure);
         } catch (const Ice::ObjectNotFoundException&) {
-          note(/*is_heard=*/true, /*is_muster=*/false, /*trouble=*/{});
+          note(/*is_muster=*/false, /*failure=*/{});
         } catch (const Ice::Exception&) {
           // Another replica of IceGrid may answer on a new connection.
           if (connection) connection->close(Ice::ConnectionClose::Forcefully);
-          note(/*is_heard=*/false, /*is_muster=*/false, "IceGrid does not answer: " + to_text(failure));
+          note(/*is_muster=*/false, "IceGrid does not answer: " + to_text(failure));
         }
       });
+}
+
+void icegrid_bridge::note_ping(bool is_muster, const std::string& failure) {
+  is_pinging_ = false;
+  is_muster_ = is_muster;
+  ping_failure_ = failure;
+  if (is_muster || failure.empty()) silent_since_ = instant_never;
+  if (failure.empty()) {
+    for (const auto& waiting : std::exchange(on_first_contact_, {})) waiting();
+    if (!std::exchange(is_pinging_registrations_, true)) ping_registrations();
+  } else {
+    takes_registrations_ = false;
+    refusal_.clear();  // calls to a registry that is away have not been refused
+  }
+  publish_trouble();
+}
+
+// This shows a refusal before the first server fails of it.
+void icegrid_bridge::ping_registrations() {
+  const auto note = [this](const std::string& failure) {
+    strand_.post([=, this] {
+      is_pinging_registrations_ = false;
+      takes_registrations_ = failure.empty();
+      if (std::exchange(registration_failure_, failure) != failure) refusal_.clear();
+      publish_trouble();
+    });
+  };
+  const auto on_failure = [note](const std::exception_ptr& failure) {
+    note(
+        fmt::format("IceGrid refuses the registrations that this replica passes on, so its servers cannot start ({}); "
+                    "check that its IceSSL.TrustOnly accepts this replica's certificate",
+                    to_text(failure)));
+  };
+  pinged_->getRegistryAsync(
+      [=](const std::shared_ptr<Ice::LocatorRegistryPrx>& registry) {
+        if (!registry) return note({});
+        registry->ice_invocationTimeout(bridge_timeout_ms)->ice_pingAsync([note] { note({}); }, on_failure);
+      },
+      on_failure);
+}
+
+void icegrid_bridge::publish_trouble() {
+  if (strand_.now() > refused_at_ + refusal_shown_time) refusal_.clear();
+  auto text = !ping_failure_.empty()           ? ping_failure_
+              : !registration_failure_.empty() ? registration_failure_
+                                               : refusal_;
+  if (!on_first_contact_.empty()) text.insert(0, "this replica takes no clients until it has reached IceGrid; ");
+  trouble_ = std::make_shared<const std::string>(std::move(text));
 }
 
 }  // namespace muster::ice

@@ -7,7 +7,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
+#include <vector>
+#include "muster/actor/guarded.hpp"
 #include "muster/grid/ice/locate/old_grid.hpp"
 #include "muster/os/strand.hpp"
 
@@ -20,8 +24,19 @@ class icegrid_bridge final : public old_grid {
   explicit icegrid_bridge(const std::shared_ptr<Ice::ObjectPrx>& locator);
 
   void call(request asked, patience wait, answer_done done) override;
-  /// Empty while IceGrid answers.
+  void when_reached(std::function<void()> open) override;
+  void note_lost_registration(std::string server, const std::optional<answer>& given) override;
+
+  /// Makes `when_reached` wait until IceGrid has answered. Then `remember` runs first.
+  void await_first_contact(std::function<void()> remember);
+  /// Empty while IceGrid answers, and refuses nothing.
   [[nodiscard]] std::string trouble() const { return *trouble_.load(); }
+  /// Whether IceGrid's port for registrations has answered the last ping.
+  [[nodiscard]] bool takes_registrations() const { return takes_registrations_; }
+  /// The servers whose registrations have not reached IceGrid since the last call.
+  [[nodiscard]] std::set<std::string> take_unregistered() {
+    return unregistered_.with([](auto& servers) { return std::exchange(servers, {}); });
+  }
   /// Ends all calls without an answer. Call it before the communicator is destroyed.
   void stop();
 
@@ -38,11 +53,23 @@ class icegrid_bridge final : public old_grid {
   void finish(std::uint64_t id, std::optional<answer> given);
   void tick();
   void ping();
+  void ping_registrations();
+  void note_ping(bool is_muster, const std::string& failure);
+  void note_refusal(std::string sentence);
+  void publish_trouble();
 
   const std::shared_ptr<Ice::LocatorPrx> locator_;
   const std::shared_ptr<Ice::LocatorPrx> pinged_;
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
+  std::atomic<bool> takes_registrations_{false};
+  actor_kernel::guarded<std::set<std::string>> unregistered_;
   // These belong to `strand_`.
+  std::vector<std::function<void()>> on_first_contact_;  ///< empty unless that is awaited
+  std::string ping_failure_{"IceGrid has not answered yet"};
+  std::string registration_failure_;
+  std::string refusal_;  ///< of a single call
+  instant refused_at_{};
+  bool is_pinging_registrations_{false};
   std::map<std::uint64_t, open_call> calls_;
   std::map<bytes, answer> last_answers_;  ///< only deployed adapters are asked for
   std::uint64_t last_id_{0};

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 #include "muster/grid/ice/admin/data_transfer.hpp"
+#include "muster/grid/ice/move/obstacles.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -18,6 +19,8 @@ constexpr duration read_interval_min = std::chrono::seconds{1};
 constexpr int read_rest_factor = 10;
 /// If a node has had a server enabled for so long, an operator has enabled it, or the node has got it from a slave.
 constexpr duration disabling_time_max = std::chrono::seconds{10};
+
+constexpr const char* not_read_yet = "IceGrid has not been read yet";
 
 config::property_map login_properties(const config::property_map& properties) {
   config::property_map out{{"Ice.Default.Locator", config::value_of(properties, "Muster.Registry.IceGrid.Locator")},
@@ -65,21 +68,25 @@ result<void> merge_entries(entry_map& last_read, const entry_map& now_read, cons
 
 result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesystem::path& database_directory,
                                                             const config::property_map& properties,
-                                                            const icegrid_bridge* bridge, registry::service& service) {
+                                                            icegrid_bridge* bridge, registry::service& service,
+                                                            event_log& log) {
   auto notes = import_notes::load(database_directory);
   if (!notes && notes.error().code == errc::io_error) return fail(notes.error());
   if (!notes && notes.error().code != errc::not_found) {
     return fail(notes.error().code, "{}; delete the file to go on without it", notes.error().message);
   }
   if (bridge == nullptr && (!notes || notes->disabled.empty())) return nullptr;
-  std::unique_ptr<import_keeper> out{new import_keeper{database_directory, bridge, service}};
+  std::unique_ptr<import_keeper> out{new import_keeper{database_directory, bridge, service, log}};
   if (notes) service.nodes().set_disabled_by_import(out->notes_.emplace(*std::move(notes)).disabled);
   if (bridge != nullptr) {
     auto communicator = make_client_communicator(login_properties(properties), /*locator=*/{});
     if (!communicator) return fail(communicator.error());
     out->communicator_ = *std::move(communicator);
+    auto repairs = server_repairs::load(database_directory, log);
+    if (!repairs) return fail(repairs.error());
+    out->repairs_ = *std::move(repairs);
     out->trouble_ = std::make_shared<const std::string>(
-        out->notes_ ? "IceGrid has not been read yet"
+        out->notes_ ? not_read_yet
                     : "this master was not imported from the running IceGrid, so it misses what registers there");
     out->reporter_.post([keeper = out.get()] { keeper->keep_reporting(); });
   }
@@ -97,6 +104,9 @@ import_keeper::~import_keeper() {
 void import_keeper::keep_reporting() {
   auto trouble = bridge_->trouble();
   if (trouble.empty() && service_.current()->accepts_changes) trouble = *trouble_.load();
+  if (std::exchange(logged_trouble_, trouble) != trouble && !trouble.empty() && trouble != not_read_yet) {
+    log_.write(event{severity::warning, "icegrid_move_hindered"}.with("message", trouble));
+  }
   service_.set_move_trouble(std::move(trouble));
   reporter_.at(reporter_.now() + keeper_interval, [this] { keep_reporting(); });
 }
@@ -157,8 +167,9 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
   const auto data = read_registry(*session_, proxies);
   if (!data) return unread(data.error());
   if (auto repeated = repeat_changes(notes.last_read, dynamic_entries::of(*data, proxies)); !repeated) return repeated;
-  const auto servers = read_server_states(*session_);
+  auto servers = read_server_states(*session_);
   if (!servers) return unread(servers.error());
+  if (auto repaired = repair_servers(*servers); !repaired) return repaired;
   // A node that has stopped answers no more, and its servers stay as they were.
   std::erase_if(notes.disabled, [&](const auto& id) { return std::ranges::count(servers->unknown, id) == 0; });
   notes.disabled.insert(notes.disabled.end(), servers->disabled.begin(), servers->disabled.end());
@@ -172,7 +183,29 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
                   theirs.descriptor.name);
     }
   }
+  if (const auto properties = read_stock_properties(*session_, "Master");
+      properties && answers_discovery(*properties)) {
+    return fail(errc::conflict,
+                "the stock master still answers IceLocatorDiscovery, so nodes and clients may find it in "
+                "place of Muster; restart it with IceGrid.Registry.Discovery.Enabled=0");
+  }
   return {};
+}
+
+result<void> import_keeper::repair_servers(server_states& seen) {
+  const auto state = service_.current();
+  const auto stored = repairs_;
+  for (const auto& id : bridge_->take_unregistered()) {
+    const auto* server = state->view.state.find_server(id);
+    if (server == nullptr || server->entry.server->activation != "always") continue;
+    if (std::ranges::count(repairs_.endangered, id) == 0) repairs_.endangered.push_back(id);
+  }
+  // A server of a node that has moved is no longer IceGrid's.
+  for (auto* ids : {&repairs_.endangered, &repairs_.forgotten}) {
+    std::erase_if(*ids, [&](const std::string& id) { return state->nodes.servers.find(id) != nullptr; });
+  }
+  repairs_.carry_out(*session_->proxy(), seen, bridge_->takes_registrations(), log_);
+  return repairs_ != stored ? repairs_.save(directory_) : result<void>{};
 }
 
 result<void> import_keeper::repeat_changes(dynamic_entries& last_read, const dynamic_entries& now_read) {

@@ -11,6 +11,7 @@
 #include "muster/grid/ice/admin/admin_client.hpp"
 #include "muster/grid/ice/move/icegrid_bridge.hpp"
 #include "muster/grid/ice/move/import_notes.hpp"
+#include "muster/grid/ice/move/server_repairs.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/os/strand.hpp"
 
@@ -24,31 +25,35 @@ class import_keeper {
   /// starts.
   [[nodiscard]] static result<std::unique_ptr<import_keeper>> start(const std::filesystem::path& database_directory,
                                                                     const config::property_map& properties,
-                                                                    const icegrid_bridge* bridge,
-                                                                    registry::service& service);
+                                                                    icegrid_bridge* bridge, registry::service& service,
+                                                                    event_log& log);
   import_keeper(const import_keeper&) = delete;
   import_keeper& operator=(const import_keeper&) = delete;
   ~import_keeper();
 
  private:
-  import_keeper(std::filesystem::path directory, const icegrid_bridge* bridge, registry::service& service)
-      : directory_{std::move(directory)}, bridge_{bridge}, service_{service} {}
+  import_keeper(std::filesystem::path directory, icegrid_bridge* bridge, registry::service& service, event_log& log)
+      : directory_{std::move(directory)}, bridge_{bridge}, service_{service}, log_{log} {}
 
   void keep_reporting();
   void keep_following();
   [[nodiscard]] result<void> read_icegrid(import_notes& notes);
   [[nodiscard]] result<void> repeat_changes(dynamic_entries& last_read, const dynamic_entries& now_read);
   [[nodiscard]] result<void> propose(catalog::change change, const std::string& adapter = {});
+  [[nodiscard]] result<void> repair_servers(server_states& seen);
   void drop_settled_servers(import_notes& notes);
 
   const std::filesystem::path directory_;
-  const icegrid_bridge* const bridge_;
+  icegrid_bridge* const bridge_;
   registry::service& service_;
+  event_log& log_;
   std::atomic<bool> is_stopping_{false};
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
   Ice::CommunicatorPtr communicator_;
+  std::string logged_trouble_;  ///< belongs to `reporter_`
   // These belong to `follower_`, whose calls block.
   std::optional<import_notes> notes_;
+  server_repairs repairs_;
   std::optional<admin_client> session_;
   std::map<std::string, instant> reported_since_;  ///< the disabled servers that a node calls enabled
   instant next_read_at_{};

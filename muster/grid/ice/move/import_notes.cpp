@@ -1,7 +1,6 @@
 #include "muster/grid/ice/move/import_notes.hpp"
 
 #include "muster/base/record_codec.hpp"
-#include "muster/grid/node/processes/state_file.hpp"
 
 namespace muster::ice {
 namespace {

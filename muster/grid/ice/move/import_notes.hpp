@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 #include "muster/grid/catalog/transfer/registry_data.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 
 namespace muster::ice {
 
@@ -38,5 +39,11 @@ struct import_notes {
 
   friend bool operator==(const import_notes&, const import_notes&) = default;
 };
+
+/// This file exists from the moment a database is made for a move until its replica has first reached IceGrid. So a
+/// database that has served under a release without the file awaits nothing.
+[[nodiscard]] inline os::state_file first_contact_file(const std::filesystem::path& database_directory) {
+  return {database_directory / "icegrid-awaited"};
+}
 
 }  // namespace muster::ice

@@ -1,0 +1,130 @@
+#include "apps/commands/db/move_survey.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include "apps/common/configuration.hpp"
+#include "muster/base/control_characters.hpp"
+#include "muster/grid/ice/move/obstacles.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::apps {
+namespace {
+
+using configurations = std::map<std::string, config::property_map>;  ///< by the registry's name
+
+result<configurations> load_stock_files(const std::vector<std::string>& files) {
+  configurations out;
+  for (const auto& file : files) {
+    auto properties = load_tool_properties("muster db import", {{"Ice.Config", file}});
+    if (!properties) return fail(properties.error());
+    if (config::value_of(*properties, "IceGrid.Registry.Client.Endpoints").empty()) {
+      return fail(errc::invalid_argument, "'{}' lacks IceGrid.Registry.Client.Endpoints, so it is no registry's", file);
+    }
+    const auto name = ice::stock_replica_name(*properties);
+    out[name] = *std::move(properties);
+  }
+  return out;
+}
+
+/// Empty unless all replicas together have one such port.
+std::string registration_port_of(const ice::admin_client& client) {
+  std::set<int> ports;
+  for (const auto& endpoint :
+       client.proxy()->ice_getCommunicator()->getDefaultLocator()->getRegistry()->ice_getEndpoints()) {
+    for (auto layer = endpoint->getInfo(); layer; layer = layer->underlying) {
+      if (const auto tcp = std::dynamic_pointer_cast<Ice::TCPEndpointInfo>(layer)) ports.insert(tcp->port);
+    }
+  }
+  return ports.size() == 1 ? std::to_string(*ports.begin()) : "";
+}
+
+/// Adds the registries that have no file to `known`.
+result<void> look_for_obstacles(const ice::admin_client& client, configurations& known,
+                                std::vector<std::string>& out) try {
+  auto names = client.proxy()->getAllRegistryNames();
+  if (std::ranges::count(names, "Master") == 0) names.emplace_back("Master");
+  for (const auto& name : names) {
+    if (known.contains(name)) continue;
+    if (auto properties = ice::read_stock_properties(client, name)) {
+      known[name] = *std::move(properties);
+    } else {
+      out.push_back(
+          fmt::format("the registry '{}' does not show its properties, so nothing has checked whether it can "
+                      "move; give its file with --icegrid-config",
+                      name));
+    }
+  }
+  const auto port = registration_port_of(client);
+  for (const auto& [name, properties] : known) {
+    for (const auto& obstacle : ice::find_obstacles(properties, port))
+      out.push_back("for a move: " + printable(obstacle));
+  }
+  return {};
+} catch (const Ice::Exception&) {
+  return fail(ice::to_error(std::current_exception()));
+}
+
+/// The move restarts the node in which the master runs, at a moment when no locator answers.
+ice::server_repairs repairs_for(const std::string& node, const catalog::state& deployed,
+                                const ice::server_states& servers) {
+  const auto find_there = [&](const std::string& id) {
+    const auto* server = deployed.find_server(id);
+    return server != nullptr && server->entry.node == node ? server->entry.server.get() : nullptr;
+  };
+  ice::server_repairs out;
+  std::ranges::copy_if(servers.disabled, std::back_inserter(out.forgotten), find_there);
+  std::ranges::copy_if(servers.running, std::back_inserter(out.endangered), [&](const std::string& id) {
+    const auto* server = find_there(id);
+    return server != nullptr && server->activation == "always" && std::ranges::count(servers.disabled, id) == 0;
+  });
+  return out;
+}
+
+}  // namespace
+
+result<move_survey> move_survey::take(const ice::admin_client& client, const transfer::registry_data& data,
+                                      const transfer::proxy_text_codec& proxies,
+                                      const std::vector<std::string>& configuration_files) {
+  auto known = load_stock_files(configuration_files);
+  if (!known) return fail(known.error());
+  auto servers = ice::read_server_states(client);
+  if (!servers) return fail(servers.error());
+  move_survey out{{servers->disabled, ice::dynamic_entries::of(data, proxies)}, {}, {}};
+  const bool is_muster = client.call({"GET", "/api/v1/caller"}).has_value();
+  if (auto looked = is_muster ? result<void>{} : look_for_obstacles(client, *known, out.warnings); !looked) {
+    return fail(looked.error());
+  }
+  const auto deployed = transfer::build_catalog(data.applications);
+  if (const auto node = ice::collocated_node_of((*known)["Master"]); node && deployed) {
+    out.repairs = repairs_for(*node, *deployed, *servers);
+  }
+  std::erase_if(servers->running, [&](const std::string& id) {
+    const auto* server = deployed ? deployed->find_server(id) : nullptr;
+    return server == nullptr ||
+           !(server->entry.server->activation.empty() || server->entry.server->activation == "manual");
+  });
+  const auto warn_of = [&](const std::vector<std::string>& ids, std::string_view text) {
+    if (!ids.empty()) out.warnings.push_back(fmt::format("{}: {}", text, fmt::join(ids, ", ")));
+  };
+  warn_of(servers->disabled, "these servers are disabled, and stay so");
+  warn_of(servers->running, "these manual servers run, and you must start them again when their nodes have moved");
+  warn_of(servers->unknown, "these servers may be disabled, but their nodes do not answer");
+  return out;
+}
+
+result<void> move_survey::save(const std::filesystem::path& database) const {
+  return ice::first_contact_file(database).save({}).and_then([&] { return repairs.save(database); }).and_then([&] {
+    return notes.save(database);
+  });
+}
+
+void move_survey::remove(const std::filesystem::path& database) {
+  ice::import_notes::remove(database);
+  (void)ice::server_repairs{}.save(database);  // this only removes the file
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,95 @@
+#include "muster/grid/ice/move/obstacles.hpp"
+
+#include <Ice/PropertiesAdmin.h>
+#include <algorithm>
+#include "muster/base/trim.hpp"
+#include "muster/config/endpoint_text.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+namespace {
+
+bool is_switched_on(const config::property_map& properties, std::string_view name, bool by_default) {
+  return config::parse_integer(config::value_of(properties, name)).value_or(by_default ? 1 : 0) > 0;
+}
+
+void check_server_port(const config::property_map& properties, const std::string& port, std::vector<std::string>& out) {
+  constexpr std::string_view name = "IceGrid.Registry.Server.Endpoints";
+  const auto text = config::value_of(properties, name);
+  const auto endpoints = config::parse_endpoints(text);
+  const auto is_fixed = [](const config::endpoint_text& one) { return !one.port.empty() && one.port != "0"; };
+  if (!endpoints || std::ranges::all_of(*endpoints, is_fixed)) return;
+  const bool is_simple = endpoints->size() == 1 && endpoints->front().port.empty();
+  const auto line = is_simple ? fmt::format("{}={} -p {}", name, trim(text, " \t"), port.empty() ? "PORT" : port)
+                              : fmt::format("-p PORT in each endpoint of {}", name);
+  out.push_back(fmt::format(
+      "running servers remember the port at which the master takes registrations, and it is not fixed; in step 2, set "
+      "{}{}",
+      line, is_simple && !port.empty() ? "" : ", with the port that it has now (ss -ltnp)"));
+}
+
+/// Muster's replicas call the stock master with the certificates of the replicas that they replace.
+void check_trust(const config::property_map& properties, std::vector<std::string>& out) {
+  for (const std::string_view suffix :
+       {"", ".Client", ".Server", ".Server.IceGrid.Registry.Client", ".Server.IceGrid.Registry.Server"}) {
+    const auto name = fmt::format("IceSSL.TrustOnly{}", suffix);
+    const auto rules = config::value_of(properties, name);
+    if (rules.empty()) continue;
+    const auto* const whom = suffix == ".Client" ? "the stock master's" : "each replica's";
+    out.push_back(fmt::format(
+        "Muster's replicas pass lookups and registrations on to the stock master, under their own certificates; unless "
+        "{0} accepts {2} certificate, set {0}={1};CN=NAME in step {3}, with the name in that certificate",
+        name, rules, whom, suffix == ".Client" ? 3 : 2));
+  }
+}
+
+}  // namespace
+
+result<config::property_map> read_stock_properties(const admin_client& client, const std::string& replica) {
+  try {
+    const auto facet =
+        Ice::uncheckedCast<Ice::PropertiesAdminPrx>(client.proxy()->getRegistryAdmin(replica), "Properties");
+    const auto all = facet->getPropertiesForPrefix("Ice");
+    return config::property_map{all.begin(), all.end()};
+  } catch (const Ice::Exception&) {
+    return fail(to_error(std::current_exception()));
+  }
+}
+
+std::string stock_replica_name(const config::property_map& properties) {
+  const auto name = config::value_of(properties, "IceGrid.Registry.ReplicaName");
+  return name.empty() ? "Master" : name;
+}
+
+std::optional<std::string> collocated_node_of(const config::property_map& properties) {
+  if (!is_switched_on(properties, "IceGrid.Node.CollocateRegistry", /*by_default=*/false)) return std::nullopt;
+  return config::value_of(properties, "IceGrid.Node.Name");
+}
+
+bool answers_discovery(const config::property_map& properties) {
+  return is_switched_on(properties, "IceGrid.Registry.Discovery.Enabled", /*by_default=*/true);
+}
+
+std::vector<std::string> find_obstacles(const config::property_map& properties, const std::string& server_port) {
+  std::vector<std::string> out;
+  const auto name = stock_replica_name(properties);
+  if (const auto node = collocated_node_of(properties)) {
+    out.push_back(
+        fmt::format("the registry '{}' is collocated with the node '{}', so step {} restarts that node's servers; {} "
+                    "IceGrid.Node.CollocateRegistry=0",
+                    name, *node, name == "Master" ? 2 : 4,
+                    name == "Master" ? "move that node last, with" : "restart the stock node there with"));
+  }
+  if (name != "Master") return out;  // a slave is replaced, and takes no part in the move
+  if (answers_discovery(properties)) {
+    out.emplace_back(
+        "the master answers IceLocatorDiscovery, so nodes and clients that use it would keep finding IceGrid; in step "
+        "2, set IceGrid.Registry.Discovery.Enabled=0, but only for the stock master");
+  }
+  check_server_port(properties, server_port, out);
+  check_trust(properties, out);
+  return out;
+}
+
+}  // namespace muster::ice

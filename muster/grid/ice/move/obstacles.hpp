@@ -1,0 +1,27 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+#include "muster/config/property_map.hpp"
+#include "muster/grid/ice/admin/admin_client.hpp"
+
+/// Finds the settings of IceGrid's registries that would break a move (docs/guide/from-icegrid.md).
+namespace muster::ice {
+
+/// Reads a registry's properties through its facet `Properties`, which it has unless `Ice.Admin.*` turns that off.
+[[nodiscard]] result<config::property_map> read_stock_properties(const admin_client& client,
+                                                                 const std::string& replica);
+
+/// `Master` for the master.
+[[nodiscard]] std::string stock_replica_name(const config::property_map& properties);
+/// The node in whose process this registry runs, if any.
+[[nodiscard]] std::optional<std::string> collocated_node_of(const config::property_map& properties);
+[[nodiscard]] bool answers_discovery(const config::property_map& properties);
+
+/// One sentence for each obstacle, with the line to change. `server_port` is where the master takes registrations now,
+/// or empty if that is unknown.
+[[nodiscard]] std::vector<std::string> find_obstacles(const config::property_map& properties,
+                                                      const std::string& server_port);
+
+}  // namespace muster::ice

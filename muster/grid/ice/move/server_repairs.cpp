@@ -1,0 +1,62 @@
+#include "muster/grid/ice/move/server_repairs.hpp"
+
+#include <algorithm>
+#include "muster/base/record_codec.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr const char* repairs_file = "icegrid-repairs";
+
+struct repairs_writer : record_writer<repairs_writer> {};
+struct repairs_reader : record_reader<repairs_reader> {
+  using record_reader::record_reader;
+};
+
+bool has_id(const std::vector<std::string>& ids, const std::string& id) { return std::ranges::count(ids, id) != 0; }
+
+}  // namespace
+
+result<server_repairs> server_repairs::load(const std::filesystem::path& database_directory, event_log& log) {
+  const auto stored = os::state_file{database_directory / repairs_file}.load(log);
+  if (!stored) return fail(stored.error());
+  repairs_reader in{byte_view{stored->content}};
+  server_repairs out;
+  in.get(out);
+  return in.finish(repairs_file) ? out : server_repairs{};
+}
+
+result<void> server_repairs::save(const std::filesystem::path& database_directory) const {
+  const os::state_file file{database_directory / repairs_file};
+  if (*this == server_repairs{}) {
+    file.remove();
+    return {};
+  }
+  repairs_writer out;
+  out.put(*this);
+  return file.save(std::move(out).take());
+}
+
+void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bool can_register, event_log& log) {
+  for (const auto& id : std::vector{endangered}) {
+    const bool runs = has_id(seen.running, id);
+    const bool has_failed = !runs && std::erase(seen.disabled, id) != 0;
+    if (has_failed && can_register) {
+      admin.enableServer(id, /*enabled=*/true);
+      log.write(event{severity::warning, "icegrid_server_enabled"}.with("server", id));
+    }
+    if (runs || (has_failed && can_register)) std::erase(endangered, id);
+  }
+  for (const auto& id : std::vector{forgotten}) {
+    if (has_id(seen.unknown, id)) continue;
+    // Also one that is disabled now, because IceGrid may enable a server again that it has disabled for a failure.
+    admin.enableServer(id, /*enabled=*/false);
+    admin.stopServerAsync(id, /*response=*/nullptr, [](const std::exception_ptr&) {});  // it need not be running
+    log.write(event{severity::warning, "icegrid_server_disabled"}.with("server", id));
+    if (!has_id(seen.disabled, id)) seen.disabled.push_back(id);
+    std::erase(forgotten, id);
+  }
+}
+
+}  // namespace muster::ice
