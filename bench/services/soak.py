@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Runs the grid of docs/guide/production.md under churn. Fails if the memory, files or disk of an agent keep growing."""
+"""Runs the grid of docs/guide/production.md under churn. Fails if an agent's memory, files or disk keep growing."""
 
 import argparse
 import contextlib
@@ -24,8 +24,9 @@ SERVER_PROPERTIES = {"Muster.Registry.Agents.RemoveAfter": 30, "Muster.Registry.
                      "Muster.Registry.EventLogSizeMax": 1}
 AGENT_PROPERTIES = {"Muster.Agent.Output.RemoveAfter": 60, "Muster.Log.Level": "error"}
 SAMPLE_INTERVAL_S = 10
-# A figure has levelled off unless its last quarter exceeds its second quarter both by a tenth and by this much.
-SLACK = {"memory, KiB": 1024, "open files": 8, "threads": 4, "disk, KiB": 1024, "files on disk": 8}
+# An agent keeps a name for 30 minutes after its last reader, so only the second half of an hour can be level. A figure
+# has levelled off unless its last quarter exceeds its third both by a twentieth and by this much.
+SLACK = {"memory, KiB": 512, "open files": 8, "threads": 4, "disk, KiB": 1024, "files on disk": 8}
 
 
 class Agent:
@@ -40,9 +41,9 @@ class Agent:
         properties = {**AGENT_PROPERTIES, "Muster.Agent.Http.Endpoint": f"127.0.0.1:{self.http}",
                       "Muster.Agent.Dns.Endpoint": f"127.0.0.1:{self.dns}"}
         if is_server:
-            ports = [*(server.port for server in servers), self.port]
+            replicas = "".join(f":ssl -h 127.0.0.1 -p {server.port}" for server in (*servers, self))
             properties |= {**SERVER_PROPERTIES,
-                           "Ice.Default.Locator": "IceGrid/Locator" + "".join(f":ssl -h 127.0.0.1 -p {n}" for n in ports),
+                           "Ice.Default.Locator": "IceGrid/Locator" + replicas,
                            **{f"IceGrid.Registry.{adapter}.Endpoints": f"ssl -h 127.0.0.1 -p {port}"
                               for adapter, port in zip(("Client", "Server", "Internal"), (self.port, *others))}}
         join = ["--join", ",".join(f"127.0.0.1:{server.port}" for server in servers)] if servers else []
@@ -53,7 +54,8 @@ class Agent:
         wait_until(lambda: self.process.poll() is not None or self.knows("consul"), f"{name} has joined")
 
     def call(self, target: str, body: object = None) -> bytes:
-        request = urllib.request.Request(f"http://127.0.0.1:{self.http}/v1/{target}", method="GET" if body is None else "PUT",
+        request = urllib.request.Request(f"http://127.0.0.1:{self.http}/v1/{target}",
+                                         method="GET" if body is None else "PUT",
                                          data=None if body is None else json.dumps(body).encode())
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
             return bytes(response.read())
@@ -150,7 +152,7 @@ def report(samples: list[dict[str, dict[str, int]]]) -> bool:
     for name, figure in itertools.product(samples[0], SLACK):
         quarters = [statistics.median_low(sample[name][figure] for sample in samples[n * size:(n + 1) * size])
                     for n in range(4)]
-        grows = quarters[3] - quarters[1] > max(SLACK[figure], quarters[1] // 10)
+        grows = quarters[3] - quarters[2] > max(SLACK[figure], quarters[2] // 20)
         print(f"{name}  {figure:14}" + "".join(f"{value:10,}" for value in quarters) + ("  GROWS" if grows else ""))
         is_level &= not grows
     return is_level

@@ -25,8 +25,9 @@ std::string given_or_variable(const std::string& given, const char* name) {
 result<agent_access> find_agent(const agent_options& given, std::string_view address_source) {
   auto url = given_or_variable(given.address, "MUSTER_ADDR");
   if (url.empty()) url = "127.0.0.1";
-  if (url.find('/') == std::string::npos)
+  if (url.find('/') == std::string::npos) {
     url = fmt::format("http://{}{}", url, split_authority(url).port ? "" : ":8500");
+  }
   // The message does not repeat the URL, which may contain a password.
   if (!curl::endpoint_of(url) || url.find_first_of("@?# ") != std::string::npos) {
     return fail(errc::invalid_argument, "{} a URL such as http://127.0.0.1:8500", address_source);

@@ -83,7 +83,7 @@ class follower::query_loop {
   /// Returns the pause before the next query.
   duration handle_failure(const error& cause) {
     if (is_waking_) {
-      warn_once("service_not_woken", cause, logged_wake_failure_);
+      write_once(event{severity::warning, "service_not_woken"}, cause, logged_wake_failure_);
       return duration{0};
     }
     if (cause.code == errc::permission_denied) {
@@ -93,15 +93,15 @@ class follower::query_loop {
     index_.clear();
     const auto pause = pace_.count_failure();
     if (pace_.is_lasting()) {
-      warn_once("service_list_stale", cause, logged_failure_);
+      write_once(event{severity::warning, "service_list_stale"}, cause, logged_failure_);
       publish({view_->instances, /*is_stale=*/true}, /*is_answer=*/false);
     }
     return pause;
   }
 
-  void warn_once(std::string_view name, const error& cause, std::string& logged) {
+  void write_once(event entry, const error& cause, std::string& logged) {
     if (std::exchange(logged, cause.message) == cause.message) return;
-    link_->write(event{severity::warning, name}.with("service", name_).with("why", cause.message));
+    link_->write(entry.with("service", name_).with("why", cause.message));
   }
 
   /// Returns whether the view has changed.

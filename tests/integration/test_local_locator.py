@@ -191,8 +191,8 @@ class LookupTest(LocatorTest):
         listed = run("icegridadmin", *(f"--{name}={value}" for name, value in settings.items()), "-u", "test", "-p",
                      self.master.token, "-e", "node list")
         self.assertEqual(listed.stdout.split(), ["a", "n"], listed.stderr)
-        plain = run("icegridadmin", f"--Ice.Default.Locator={settings['Ice.Default.Locator']}", "-u", "test", "-p", "any",
-                    "-e", "node list")
+        plain = run("icegridadmin", f"--Ice.Default.Locator={settings['Ice.Default.Locator']}", "-u", "test",
+                    "-p", "any", "-e", "node list")
         self.assertIn("if the grid uses TLS, add --Ice.Plugin.IceSSL", plain.stderr)
 
     def test_an_activation_may_take_longer_than_the_idle_timeout_of_the_client(self):

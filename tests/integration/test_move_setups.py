@@ -104,16 +104,71 @@ class AccidentTest(SetUpTest):
         wait_until(lambda: not self.grid.admin(self.stock).isServerEnabled("single-node1"), "the server has failed")
         self.grid.start_master()
         self.wait_servers(self.node1, self.stock)
-        self.master.wait_log("icegrid_server_disabled")
         for node in (self.node2, self.node1):
             self.move(node)
         self.assertFalse(self.grid.admin(self.master).isServerEnabled("off"))
+
+    def test_a_server_on_demand_that_its_node_has_disabled_for_a_refusal_returns(self):
+        self.use_certificates()
+        self.grid.node_properties["IceGrid.Node.DisableOnFailure"] = -1
+        self.begin_move(server("lazy"))
+        self.assertIsNone(self.locator(self.master).findAdapterById("lazy.Hello"))
+        wait_until(lambda: not self.grid.admin(self.stock).isServerEnabled("lazy"), "the server has failed")
+        self.stock.stop()
+        self.stock.start(**{TRUST_PROPERTY: "CN=Server;CN=Registry"})
+        wait_until(lambda: self.ask("lazy.Hello", self.master), "the server starts")
+
+    def test_a_disabled_server_does_not_keep_running_after_a_restart_of_its_stock_node(self):
+        self.start_icegrid(server("off", activation="always"))
+        self.grid.admin(self.stock).enableServer("off", False)
+        self.grid.import_data()
+        self.grid.give_stock_master_another_port()
+        self.grid.start_master()
+        self.node1.stop()
+        wait_until(Path(self.master.database, "icegrid-repairs").exists, "the master has missed the node")
+        self.node1.start(wait=False)
+        self.wait_servers(self.node1, self.stock)
+        wait_until(lambda: not Path(self.master.database, "icegrid-repairs").exists(), "the master has acted")
+        self.wait_state("off", State.Inactive, self.stock)
+        self.assertFalse(self.grid.admin(self.stock).isServerEnabled("off"))
+
+    def test_a_locator_that_leads_to_the_stock_slave_is_a_problem(self):
+        self.start_icegrid(has_slave=True)
+        self.grid.import_data()
+        self.grid.give_stock_master_another_port()
+        self.grid.start_master(**{LOCATOR_PROPERTY: self.grid.locator_of(self.grid.stock_slave)})
+        self.wait_status("leads to a stock slave")
+
+    def test_routers_cannot_keep_a_second_master_of_sessions_unnoticed(self):
+        line = "IceGrid.Registry.SessionManager.Endpoints="
+        self.grid.properties[line[:-1]] = "tcp -h 127.0.0.1"
+        self.start_icegrid()
+        warnings = self.grid.import_data()
+        self.grid.give_stock_master_another_port()
+        self.grid.start_master()
+        self.wait_status(f"restart it with {line}")
+        self.grid.follow_advice(warnings)
+        self.stock.stop()
+        self.stock.start()
+        wait_until(lambda: "'node2'; " not in self.grid.status(), "nothing hinders the move")
+
+    def test_a_master_that_is_started_before_step_2_takes_the_port_at_once(self):
+        self.start_icegrid()
+        self.grid.import_data()
+        port = free_port()
+        locator = f"{self.grid.instance}/Locator:{self.stock.endpoint(port)}"
+        self.grid.start_master(wait=False, **{LOCATOR_PROPERTY: locator})
+        self.master.wait_log("takes no clients until")
+        self.grid.give_stock_master_another_port(port)
+        self.master.wait_serving()
+        self.assertEqual(self.ask("single-node1.Hello", self.master), "single-node1")
 
     def test_a_replica_takes_no_client_until_it_has_once_reached_icegrid(self):
         self.start_icegrid(has_slave=True)
         self.grid.import_data()
         self.grid.give_stock_master_another_port()
         wrong = {LOCATOR_PROPERTY: f"{self.grid.instance}/Locator:tcp -h 127.0.0.1 -p {free_port()}"}
+
         def assert_closed(replica):
             wait_until(lambda: "takes no clients until" in str(replica.health()), f"{replica.name} says why")
             self.assertFalse(replica.accepts_clients())

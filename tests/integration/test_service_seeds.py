@@ -71,9 +71,11 @@ class OneMachineTest(ShopTest):
 
     def test_without_the_agent_a_cluster_goes_on_and_a_new_node_waits(self):
         self.start_server()
+
         def start():
             return self.enterContext(Program(str(self.folder / "shop"), "shop", *SEED,
                                              env={**os.environ, "MUSTER_ADDR": self.agent.address}))
+
         def wait_all():
             wait_one_cluster(lambda: ["\n".join(node.lines) for node in nodes], len(nodes))
         nodes = [start() for _ in range(3)]
@@ -120,8 +122,8 @@ class MachinesTest(ShopTest):
     def start_agent(self, machine):
         first = self.machines[0]
         tls = self.grid.certificate(machine.name, *(["--server", "--host", machine.host] if machine is first else []))
-        agent = self.grid.add_agent(machine.name, "--tls", tls, "--run-programs",
-                                    *(["--server", "--bind", first.host] if machine is first else ["--join", first.host]))
+        role = ["--server", "--bind", first.host] if machine is first else ["--join", first.host]
+        agent = self.grid.add_agent(machine.name, "--tls", tls, "--run-programs", *role)
         agent.configuration = lambda: {"IceGrid.Node.AllowRunningServersAsRoot": 1}
         agent.http_port, agent.address = 8500, "127.0.0.1:8500"
         with machine.inside():

@@ -19,13 +19,13 @@ start_cluster_agent() { # start_cluster_agent PORT
   local port=$1 i
   for ((i = 0; i < 4; ++i)); do need_free_port $((port + i)); done
   export MUSTER_ADDR=127.0.0.1:$port
-  log_of[agent]=$data/agent.log
+  log_of["agent"]=$data/agent.log
   setsid "$muster" agent --dev --Muster.Agent.Http.Endpoint="$MUSTER_ADDR" --Muster.Agent.Dns.Endpoint= \
     --Ice.Default.Locator="IceGrid/Locator:tcp -h 127.0.0.1 -p $((port + 1))" \
     --IceGrid.Registry.Client.Endpoints="tcp -h 127.0.0.1 -p $((port + 1))" \
     --IceGrid.Registry.Server.Endpoints="tcp -h 127.0.0.1 -p $((port + 2))" \
-    --IceGrid.Registry.Internal.Endpoints="tcp -h 127.0.0.1 -p $((port + 3))" </dev/null >"${log_of[agent]}" 2>&1 &
-  pid_of[agent]=$!
+    --IceGrid.Registry.Internal.Endpoints="tcp -h 127.0.0.1 -p $((port + 3))" </dev/null >"${log_of["agent"]}" 2>&1 &
+  pid_of["agent"]=$!
   wait_until_ready agent "$muster" services list
 }
 

@@ -141,8 +141,7 @@ class threaded_server final : public server {
   void take(const call_pointer& call) {
     const auto& request = call->request;
     const auto* types = types_of(request);
-    if (types == nullptr && request.target.name == ice::registry_alias)
-      return call->answer(ice_answer::failure(no_sessions));
+    if (request.target.name == ice::registry_alias) return call->answer(ice_answer::failure(no_sessions));
     if (types == nullptr) return call->answer({reply_status::no_object});
     try {
       if (ice_answer answer; types->answer(request.operation, request.params, answer.body)) return call->answer(answer);

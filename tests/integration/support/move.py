@@ -91,10 +91,10 @@ class MovingGrid(NodeGrid):
         for name, value in re.findall(r"set ([\w.]+)=(.*?)(?: in step 2|,|$)", warnings, re.MULTILINE):
             self.stock_master.properties[name] = value.replace("CN=NAME", "CN=Registry")
 
-    def give_stock_master_another_port(self) -> None:
+    def give_stock_master_another_port(self, port: int | None = None) -> None:
         """Step 2."""
         self.stock_master.stop()
-        self.stock_master.client_port = free_port()
+        self.stock_master.client_port = port or free_port()
         self.stock_master.start()
         for node in self.nodes:
             self._wait_known(node, self.stock_master)
@@ -106,7 +106,7 @@ class MovingGrid(NodeGrid):
     def start_master(self, wait: bool = True, **overrides: Any) -> None:
         """Step 3."""
         self.master.start(wait=wait, **{LOCATOR_PROPERTY: self.locator_of(self.stock_master), USERNAME_PROPERTY: USER,
-                             PASSWORD_PROPERTY: PASSWORD, **overrides})
+                                        PASSWORD_PROPERTY: PASSWORD, **overrides})
 
     def replace_slave(self) -> None:
         """Step 4."""

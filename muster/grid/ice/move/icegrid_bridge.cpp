@@ -196,7 +196,9 @@ void icegrid_bridge::publish_trouble() {
   auto text = !ping_failure_.empty()           ? ping_failure_
               : !registration_failure_.empty() ? registration_failure_
                                                : refusal_;
-  if (!on_first_contact_.empty()) text.insert(0, "this replica takes no clients until it has reached IceGrid; ");
+  if (!on_first_contact_.empty() && !text.empty()) {
+    text.insert(0, "this replica takes no clients until it has reached IceGrid; ");
+  }
   trouble_ = std::make_shared<const std::string>(std::move(text));
 }
 

@@ -65,7 +65,7 @@ class icegrid_bridge final : public old_grid {
   actor_kernel::guarded<std::set<std::string>> unregistered_;
   // These belong to `strand_`.
   std::vector<std::function<void()>> on_first_contact_;  ///< empty unless that is awaited
-  std::string ping_failure_{"IceGrid has not answered yet"};
+  std::string ping_failure_;
   std::string registration_failure_;
   std::string refusal_;  ///< of a single call
   instant refused_at_{};

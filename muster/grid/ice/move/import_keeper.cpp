@@ -1,5 +1,7 @@
 #include "muster/grid/ice/move/import_keeper.hpp"
 
+#include <IceGrid/Registry.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <chrono>
 #include <future>
@@ -169,7 +171,7 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
   if (auto repeated = repeat_changes(notes.last_read, dynamic_entries::of(*data, proxies)); !repeated) return repeated;
   auto servers = read_server_states(*session_);
   if (!servers) return unread(servers.error());
-  if (auto repaired = repair_servers(*servers); !repaired) return repaired;
+  if (auto repaired = repair_servers(notes, *servers); !repaired) return repaired;
   // A node that has stopped answers no more, and its servers stay as they were.
   std::erase_if(notes.disabled, [&](const auto& id) { return std::ranges::count(servers->unknown, id) == 0; });
   notes.disabled.insert(notes.disabled.end(), servers->disabled.begin(), servers->disabled.end());
@@ -183,22 +185,45 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
                   theirs.descriptor.name);
     }
   }
-  if (const auto properties = read_stock_properties(*session_, "Master");
-      properties && answers_discovery(*properties)) {
-    return fail(errc::conflict,
-                "the stock master still answers IceLocatorDiscovery, so nodes and clients may find it in "
-                "place of Muster; restart it with IceGrid.Registry.Discovery.Enabled=0");
-  }
-  return {};
+  return check_stock_master();
 }
 
-result<void> import_keeper::repair_servers(server_states& seen) {
+result<void> import_keeper::check_stock_master() const {
+  const auto registry = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator_->getDefaultLocator())->getLocalRegistry();
+  if (registry && registry->ice_getIdentity().name != "Registry") {
+    return fail(errc::conflict,
+                "Muster.Registry.IceGrid.Locator leads to a stock slave; give it only the master's new port");
+  }
+  const auto properties = read_stock_properties(*session_, "Master");
+  const auto lines = properties ? lines_to_retire(*properties) : std::vector<std::string>{};
+  if (lines.empty()) return {};
+  return fail(errc::conflict, "discovery or Glacier2 may find the stock master in place of Muster; restart it with {}",
+              fmt::join(lines, " and "));
+}
+
+result<void> import_keeper::repair_servers(const import_notes& notes, server_states& seen) {
   const auto state = service_.current();
   const auto stored = repairs_;
+  const auto add = [](std::vector<std::string>& ids, const std::string& id) {
+    if (std::ranges::count(ids, id) == 0) ids.push_back(id);
+  };
+  const auto runs_always = [&](const std::string& id) {
+    const auto* server = state->view.state.find_server(id);
+    return server != nullptr && server->entry.server->activation == "always";
+  };
+  // Any other server need not start again, so it is out of danger once it is enabled and could register.
+  std::erase_if(repairs_.endangered, [&](const std::string& id) {
+    return !runs_always(id) && bridge_->takes_registrations() && std::ranges::count(seen.disabled, id) == 0 &&
+           std::ranges::count(seen.unknown, id) == 0;
+  });
   for (const auto& id : bridge_->take_unregistered()) {
     const auto* server = state->view.state.find_server(id);
-    if (server == nullptr || server->entry.server->activation != "always") continue;
-    if (std::ranges::count(repairs_.endangered, id) == 0) repairs_.endangered.push_back(id);
+    if (server != nullptr && (runs_always(id) || disables_on_failure(*session_, server->entry.node))) {
+      add(repairs_.endangered, id);
+    }
+  }
+  for (const auto& id : notes.disabled) {
+    if (std::ranges::count(seen.unknown, id) != 0) add(repairs_.forgotten, id);
   }
   // A server of a node that has moved is no longer IceGrid's.
   for (auto* ids : {&repairs_.endangered, &repairs_.forgotten}) {

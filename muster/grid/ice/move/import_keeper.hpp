@@ -40,7 +40,8 @@ class import_keeper {
   [[nodiscard]] result<void> read_icegrid(import_notes& notes);
   [[nodiscard]] result<void> repeat_changes(dynamic_entries& last_read, const dynamic_entries& now_read);
   [[nodiscard]] result<void> propose(catalog::change change, const std::string& adapter = {});
-  [[nodiscard]] result<void> repair_servers(server_states& seen);
+  [[nodiscard]] result<void> repair_servers(const import_notes& notes, server_states& seen);
+  [[nodiscard]] result<void> check_stock_master() const;
   void drop_settled_servers(import_notes& notes);
 
   const std::filesystem::path directory_;

@@ -39,7 +39,7 @@ void check_trust(const config::property_map& properties, std::vector<std::string
     const auto* const whom = suffix == ".Client" ? "the stock master's" : "each replica's";
     out.push_back(fmt::format(
         "Muster's replicas pass lookups and registrations on to the stock master, under their own certificates; unless "
-        "{0} accepts {2} certificate, set {0}={1};CN=NAME in step {3}, with the name in that certificate",
+        "{0} accepts {2} certificate, set {0}={1};CN=NAME in step {3}, with one such rule for each name",
         name, rules, whom, suffix == ".Client" ? 3 : 2));
   }
 }
@@ -67,25 +67,50 @@ std::optional<std::string> collocated_node_of(const config::property_map& proper
   return config::value_of(properties, "IceGrid.Node.Name");
 }
 
-bool answers_discovery(const config::property_map& properties) {
-  return is_switched_on(properties, "IceGrid.Registry.Discovery.Enabled", /*by_default=*/true);
+std::vector<std::string> lines_to_retire(const config::property_map& properties) {
+  std::vector<std::string> out;
+  if (is_switched_on(properties, "IceGrid.Registry.Discovery.Enabled", /*by_default=*/true)) {
+    out.emplace_back("IceGrid.Registry.Discovery.Enabled=0");
+  }
+  for (const auto* manager : {"SessionManager", "AdminSessionManager"}) {
+    const auto name = fmt::format("IceGrid.Registry.{}.Endpoints", manager);
+    if (!config::value_of(properties, name).empty()) out.push_back(name + "=");
+  }
+  return out;
+}
+
+bool disables_on_failure(const admin_client& client, const std::string& node) {
+  try {
+    const auto facet = Ice::uncheckedCast<Ice::PropertiesAdminPrx>(client.proxy()->getNodeAdmin(node), "Properties");
+    return config::parse_integer(facet->getProperty("IceGrid.Node.DisableOnFailure")).value_or(0) != 0;
+  } catch (const Ice::Exception&) {
+    return false;
+  }
 }
 
 std::vector<std::string> find_obstacles(const config::property_map& properties, const std::string& server_port) {
   std::vector<std::string> out;
   const auto name = stock_replica_name(properties);
-  if (const auto node = collocated_node_of(properties)) {
+  const auto node = collocated_node_of(properties);
+  if (node && name != "Master") {
     out.push_back(
-        fmt::format("the registry '{}' is collocated with the node '{}', so step {} restarts that node's servers; {} "
-                    "IceGrid.Node.CollocateRegistry=0",
-                    name, *node, name == "Master" ? 2 : 4,
-                    name == "Master" ? "move that node last, with" : "restart the stock node there with"));
+        fmt::format("the registry '{}' is collocated with the node '{}', so step 4 restarts that node's servers; "
+                    "start the stock node again with IceGrid.Node.CollocateRegistry=0",
+                    name, *node));
   }
   if (name != "Master") return out;  // a slave is replaced, and takes no part in the move
-  if (answers_discovery(properties)) {
-    out.emplace_back(
-        "the master answers IceLocatorDiscovery, so nodes and clients that use it would keep finding IceGrid; in step "
-        "2, set IceGrid.Registry.Discovery.Enabled=0, but only for the stock master");
+  if (node) {
+    out.push_back(
+        fmt::format("the master is collocated with the node '{}', so step 2 restarts that node's servers; import "
+                    "again if you enable or disable one before that, and move that node last, with "
+                    "IceGrid.Node.CollocateRegistry=0 "
+                    "and the clients' Ice.Default.Locator",
+                    *node));
+  }
+  for (const auto& line : lines_to_retire(properties)) {
+    out.push_back(fmt::format("{} would keep finding IceGrid; in step 2, set {}, but only for the stock master",
+                              line.ends_with('=') ? "Glacier2's routers" : "nodes and clients with IceLocatorDiscovery",
+                              line));
   }
   check_server_port(properties, server_port, out);
   check_trust(properties, out);

@@ -17,7 +17,10 @@ namespace muster::ice {
 [[nodiscard]] std::string stock_replica_name(const config::property_map& properties);
 /// The node in whose process this registry runs, if any.
 [[nodiscard]] std::optional<std::string> collocated_node_of(const config::property_map& properties);
-[[nodiscard]] bool answers_discovery(const config::property_map& properties);
+/// The lines that the stock master still needs, so that nothing finds it in place of Muster.
+[[nodiscard]] std::vector<std::string> lines_to_retire(const config::property_map& properties);
+/// Whether this stock node disables any server that fails. False if it does not show its properties.
+[[nodiscard]] bool disables_on_failure(const admin_client& client, const std::string& node);
 
 /// One sentence for each obstacle, with the line to change. `server_port` is where the master takes registrations now,
 /// or empty if that is unknown.

@@ -50,11 +50,13 @@ void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bo
   }
   for (const auto& id : std::vector{forgotten}) {
     if (has_id(seen.unknown, id)) continue;
-    // Also one that is disabled now, because IceGrid may enable a server again that it has disabled for a failure.
+    // Also if it is disabled now, because IceGrid may enable a server again that it has disabled for a failure.
     admin.enableServer(id, /*enabled=*/false);
-    admin.stopServerAsync(id, /*response=*/nullptr, [](const std::exception_ptr&) {});  // it need not be running
-    log.write(event{severity::warning, "icegrid_server_disabled"}.with("server", id));
-    if (!has_id(seen.disabled, id)) seen.disabled.push_back(id);
+    if (!has_id(seen.disabled, id)) {
+      admin.stopServerAsync(id, /*response=*/nullptr, [](const std::exception_ptr&) {});  // it need not be running
+      log.write(event{severity::warning, "icegrid_server_disabled"}.with("server", id));
+      seen.disabled.push_back(id);
+    }
     std::erase(forgotten, id);
   }
 }

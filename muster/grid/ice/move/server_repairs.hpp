@@ -12,10 +12,10 @@ namespace muster::ice {
 /// `always` server that fails to start, and shows that like an operator's decision. So the move notes whom it
 /// endangers. This is kept beside the master's database, in the file `icegrid-repairs`.
 struct server_repairs {
-  /// `always` servers that start, or have started, while their registration cannot reach IceGrid. Each stays here until
-  /// it has been seen running, or has been enabled once.
+  /// Servers that start, or have started, while their registration cannot reach IceGrid, and that IceGrid disables for
+  /// that. Each stays here until it has been seen running, or has been enabled once.
   std::vector<std::string> endangered{};
-  /// Disabled servers whose node the move restarts, which makes it forget that.
+  /// Disabled servers whose node may restart, which makes it forget that.
   std::vector<std::string> forgotten{};
 
   /// A missing file means that there is nothing to repair. Fails only with `io_error`.
