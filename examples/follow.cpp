@@ -20,7 +20,7 @@ void print_view(const std::string& name, const muster::client::service_view& vie
 }  // namespace
 
 int main(int argc, char** argv) try {
-  const int port = argc == 4 ? std::atoi(argv[2]) : 0;
+  const long port = argc == 4 ? std::strtol(argv[2], nullptr, 10) : 0;
   if (port < 1 || port > 65535) {
     std::cerr << "usage: example-follow OFFERED PORT FOLLOWED\n";
     return 2;

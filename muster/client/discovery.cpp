@@ -25,7 +25,7 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
  public:
   explicit client_bridge(client::agent source) : agent_{std::move(source)} {}
 
-  void receive(context& self, agent_call call) {
+  void receive(context& self, const agent_call& call) {
     const auto key = in_lower_case(call.instance.name);
     try {
       switch (call.what) {
