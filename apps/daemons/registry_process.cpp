@@ -439,8 +439,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   if (auto opened = core.open(std::move(on_ready), node_); !opened) return opened;
   auto& front_ends = front_ends_.emplace(setup_, core);
   auto* bridge = setup_.bridge ? &*setup_.bridge : nullptr;
-  auto import =
-      ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service(), setup_.log);
+  auto import = ice::import_keeper::start(storage_->directory.path(), setup_.properties, bridge, core.service(),
+                                          core.host(), setup_.log);
   if (!import) return fail(import.error());
   import_ = *std::move(import);
   if (auto opened = front_ends.open(pages()); !opened) return opened;

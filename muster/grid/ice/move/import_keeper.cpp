@@ -71,14 +71,14 @@ result<void> merge_entries(entry_map& last_read, const entry_map& now_read, cons
 result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesystem::path& database_directory,
                                                             const config::property_map& properties,
                                                             icegrid_bridge* bridge, registry::service& service,
-                                                            event_log& log) {
+                                                            const registry_host& host, event_log& log) {
   auto notes = import_notes::load(database_directory);
   if (!notes && notes.error().code == errc::io_error) return fail(notes.error());
   if (!notes && notes.error().code != errc::not_found) {
     return fail(notes.error().code, "{}; delete the file to go on without it", notes.error().message);
   }
   if (bridge == nullptr && (!notes || notes->disabled.empty())) return nullptr;
-  std::unique_ptr<import_keeper> out{new import_keeper{database_directory, bridge, service, log}};
+  std::unique_ptr<import_keeper> out{new import_keeper{database_directory, bridge, service, host, log}};
   if (notes) service.nodes().set_disabled_by_import(out->notes_.emplace(*std::move(notes)).disabled);
   if (bridge != nullptr) {
     auto communicator = make_client_communicator(login_properties(properties), /*locator=*/{});
@@ -204,6 +204,7 @@ result<void> import_keeper::check_stock_master() const {
 result<void> import_keeper::repair_servers(const import_notes& notes, server_states& seen) {
   const auto state = service_.current();
   const auto stored = repairs_;
+  const bool can_register = host_.is_open() && bridge_->takes_registrations();
   const auto add = [](std::vector<std::string>& ids, const std::string& id) {
     if (std::ranges::count(ids, id) == 0) ids.push_back(id);
   };
@@ -213,7 +214,7 @@ result<void> import_keeper::repair_servers(const import_notes& notes, server_sta
   };
   // Any other server need not start again, so it is out of danger once it is enabled and could register.
   std::erase_if(repairs_.endangered, [&](const std::string& id) {
-    return !runs_always(id) && bridge_->takes_registrations() && std::ranges::count(seen.disabled, id) == 0 &&
+    return !runs_always(id) && can_register && std::ranges::count(seen.disabled, id) == 0 &&
            std::ranges::count(seen.unknown, id) == 0;
   });
   for (const auto& id : bridge_->take_unregistered()) {
@@ -229,7 +230,7 @@ result<void> import_keeper::repair_servers(const import_notes& notes, server_sta
   for (auto* ids : {&repairs_.endangered, &repairs_.forgotten}) {
     std::erase_if(*ids, [&](const std::string& id) { return state->nodes.servers.find(id) != nullptr; });
   }
-  repairs_.carry_out(*session_->proxy(), seen, bridge_->takes_registrations(), log_);
+  repairs_.carry_out(*session_->proxy(), seen, can_register, log_);
   return repairs_ != stored ? repairs_.save(directory_) : result<void>{};
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include "muster/config/property_map.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
+#include "muster/grid/ice/locate/registry_host.hpp"
 #include "muster/grid/ice/move/icegrid_bridge.hpp"
 #include "muster/grid/ice/move/import_notes.hpp"
 #include "muster/grid/ice/move/server_repairs.hpp"
@@ -26,14 +27,15 @@ class import_keeper {
   [[nodiscard]] static result<std::unique_ptr<import_keeper>> start(const std::filesystem::path& database_directory,
                                                                     const config::property_map& properties,
                                                                     icegrid_bridge* bridge, registry::service& service,
-                                                                    event_log& log);
+                                                                    const registry_host& host, event_log& log);
   import_keeper(const import_keeper&) = delete;
   import_keeper& operator=(const import_keeper&) = delete;
   ~import_keeper();
 
  private:
-  import_keeper(std::filesystem::path directory, icegrid_bridge* bridge, registry::service& service, event_log& log)
-      : directory_{std::move(directory)}, bridge_{bridge}, service_{service}, log_{log} {}
+  import_keeper(std::filesystem::path directory, icegrid_bridge* bridge, registry::service& service,
+                const registry_host& host, event_log& log)
+      : directory_{std::move(directory)}, bridge_{bridge}, service_{service}, host_{host}, log_{log} {}
 
   void keep_reporting();
   void keep_following();
@@ -47,6 +49,7 @@ class import_keeper {
   const std::filesystem::path directory_;
   icegrid_bridge* const bridge_;
   registry::service& service_;
+  const registry_host& host_;
   event_log& log_;
   std::atomic<bool> is_stopping_{false};
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
