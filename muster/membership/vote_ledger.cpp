@@ -92,8 +92,8 @@ std::vector<vote_ledger::statement> vote_ledger::statements_for(const member& re
       out.push_back({other.member, fact::exists, /*with_address=*/true, other.revision});
     }
   }
-  std::ranges::stable_sort(out, {}, [&](const statement& statement) {
-    return voter.view_of(members_.at(statement.subject->key)).stated_at;
+  std::ranges::sort(out, {}, [&](const statement& statement) {
+    return std::pair{voter.view_of(members_.at(statement.subject->key)).stated_at, statement.subject->key};
   });
   return out;
 }

@@ -104,7 +104,12 @@ std::vector<std::string> interface_addresses(const std::string& wildcard) {
 }
 
 void prefer_version_4(std::vector<std::string>& hosts) {
-  std::stable_partition(hosts.begin(), hosts.end(), [](const auto& host) { return host.find(':') == host.npos; });
+  // clang 19 warns of std::stable_partition in libstdc++ 12.
+  const auto is_version_6 = [](const std::string& host) { return host.find(':') != std::string::npos; };
+  std::vector<std::string> last;
+  std::ranges::copy_if(hosts, std::back_inserter(last), is_version_6);
+  std::erase_if(hosts, is_version_6);
+  hosts.insert(hosts.end(), last.begin(), last.end());
 }
 
 }  // namespace muster::net

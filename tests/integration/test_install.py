@@ -164,7 +164,7 @@ class InstallTest(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="muster-pkg-config-"))
         with open(os.path.join(folder, "greeter.cpp"), "w", encoding="utf-8") as file:
             file.write("#include <muster/base/base64.hpp>\nint main() { return muster::to_base64(\"a\") != \"YQ==\"; }")
-        self.assertEqual(len(os.listdir(modules)), 4)
+        self.assertEqual(len(os.listdir(modules)), 5)
         for module in (name.removesuffix(".pc") for name in os.listdir(modules)):
             # All objects of the module are linked, so that it must name each library that one of them needs.
             whole = f"-Wl,--whole-archive $(pkg-config --libs {module} | grep -oE -- '-(L\\S+|lmuster\\w+)' | sort -u)"
