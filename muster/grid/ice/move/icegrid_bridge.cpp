@@ -20,7 +20,7 @@ constexpr duration refusal_shown_time = std::chrono::minutes{1};
 /// The type of the user exception in an answer.
 std::string exception_name_in(const bytes& body) {
   const std::string text{body.begin(), body.end()};
-  const auto first = std::ranges::search(text, std::string_view{"::"}).begin();
+  const auto first = std::search_n(text.begin(), text.end(), 2, ':');
   return {first, std::find_if(first, text.end(), [](char c) { return c != ':' && !is_ascii_alphanumeric(c); })};
 }
 
