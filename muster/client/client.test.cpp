@@ -166,9 +166,9 @@ TEST(a_watch, may_be_ended_by_its_own_callback) {
   auto witness = std::make_shared<int>();
   const std::weak_ptr<int> callback_lives = witness;
   std::promise<service_watch> handed_over;
-  auto future = handed_over.get_future();
+  const auto future = std::make_shared<std::future<service_watch>>(handed_over.get_future());
   handed_over.set_value(server.client().follow(
-      "web", [&future, witness = std::move(witness)](const service_view&) { (void)future.get(); }));
+      "web", [future, witness = std::move(witness)](const service_view&) { (void)future->get(); }));
   EXPECT_TRUE(tests::eventually([&] { return callback_lives.expired(); }));
 }
 
