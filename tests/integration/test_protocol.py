@@ -142,8 +142,7 @@ class VersionTest(unittest.TestCase):
         version, kind, answer = self.peer(name).open(version_range)
         self.assertEqual((version, kind, answer.u8()), (HANDSHAKE_VERSION, REFUSED, NO_COMMON_VERSION))
         message = answer.string()
-        self.master.wait_log(name)
-        self.assertIn(message[:40], self.master.log())
+        self.master.wait_log(message[:40])
         return message
 
     def test_a_peer_that_is_too_new_is_told_that_the_master_needs_an_upgrade(self):

@@ -47,10 +47,12 @@ class TerminalsTest(unittest.TestCase):
         text = text.replace("/usr/share/doc/muster/examples/grid",
                             str(shutil.copytree(SOURCES / "examples/grid", self.folder / "grid")))
         shells = {}
+        # A program that runs as `nobody` may not be able to read the checkout.
+        path = f"{Path(shutil.copy(MUSTER, self.folder)).parent}:{os.environ['PATH']}"
         for name in "abc":
             self.network.add(machine := Machine(name))
             (self.folder / machine.host).mkdir()
-            shells[name] = self.enterContext(Shell(machine, self.folder / machine.host))
+            shells[name] = self.enterContext(Shell(machine, self.folder / machine.host, path))
         steps = steps_of(text.replace("10.0.0.", machine.host.rpartition(".")[0] + "."))
         self.assertEqual({name for name, _, _ in steps}, set(shells))
         for name, command, lines in steps:
