@@ -126,9 +126,12 @@ void agent_driver::want(const std::string& topic, bool is_known) {
   const auto now = strand_.now();
   {
     const std::lock_guard lock{wants_mutex_};
-    if (wanted_at_.size() > agents::topics_max) wanted_at_.clear();
+    if (now >= wants_expire_at_ || wanted_at_.size() > agents::topics_max) {
+      wanted_at_.clear();
+      wants_expire_at_ = now + want_repeat_interval;
+    }
     const auto [entry, is_new] = wanted_at_.try_emplace(topic, now);
-    if (!is_new && now < entry->second + (is_known ? want_repeat_interval : unknown_want_repeat_interval)) return;
+    if (!is_new && (is_known || now < entry->second + unknown_want_repeat_interval)) return;
     entry->second = now;
   }
   strand_.post([this, topic] { core_->handle_want(topic, strand_.now()); });

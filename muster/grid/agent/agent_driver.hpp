@@ -108,6 +108,7 @@ class agent_driver {
 
   std::mutex wants_mutex_;
   std::unordered_map<std::string, instant> wanted_at_;  ///< when the core last heard of each topic
+  instant wants_expire_at_{};
 
   // These belong to `strand_`.
   std::optional<agents::agent> core_;

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kept_bytes_max = std::size_t{96} << 20U;
 constexpr std::size_t kept_count_max = 16'384;
+constexpr duration kept_time_max = std::chrono::minutes{1};
 constexpr duration sweep_interval = std::chrono::seconds{2};
 constexpr duration rest_per_byte = std::chrono::nanoseconds{100};
 
@@ -99,9 +100,10 @@ result<query_table::answer> query_table::answer_to(const query& asked) {
   if (asked.needs_master && !knows_master) {
     return fail(errc::not_master, "this replica reaches no master, so its answer may be stale");
   }
-  if (kept_bytes_ > kept_bytes_max || kept_.size() > kept_count_max) {
+  if (kept_bytes_ > kept_bytes_max || kept_.size() > kept_count_max || now_ >= kept_until_) {
     kept_.clear();
     kept_bytes_ = 0;
+    kept_until_ = now_ + kept_time_max;
   }
   auto& kept = kept_[{asked.route, asked.wanted}];
   if (!kept.body) {

@@ -13,8 +13,8 @@
 
 namespace muster::consul {
 
-/// Answers reads, and holds blocking queries until their index changes. The answer for an index is written once,
-/// however many ask for it. Owned by one strand.
+/// Answers reads, and holds blocking queries until their index changes. The answer for an index is written once
+/// a minute at most, however many ask for it. Owned by one strand.
 class query_table {
  public:
   struct answer {
@@ -68,6 +68,7 @@ class query_table {
   bool has_wide_news_{false};
   std::map<std::pair<std::string_view, selection>, answer> kept_;
   std::size_t kept_bytes_{0};
+  instant kept_until_{};
 };
 
 }  // namespace muster::consul

@@ -1,6 +1,7 @@
 #include "muster/grid/front_end/dns/responder.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include "muster/grid/front_end/dns/content.hpp"
 
@@ -11,6 +12,7 @@ constexpr std::size_t stream_bytes_max = 65'535;
 constexpr std::size_t written_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t entry_overhead_bytes = 512;
 constexpr std::size_t aliases_max = 8;
+constexpr duration sweep_interval = std::chrono::minutes{1};
 
 bool is_query(byte_view message) {
   constexpr unsigned response_bit = 0x80;
@@ -115,6 +117,14 @@ lookups responder::find_lookups(const question& asked, const services::view& vie
   return out;
 }
 
+void responder::forget_unused(instant now) {
+  if (now < sweep_at_) return;
+  sweep_at_ = now + sweep_interval;
+  queries_.clear();  // they point into `kept_`
+  std::erase_if(kept_, [](const auto& entry) { return !entry.second.is_used; });
+  for (auto& [key, kept] : kept_) kept.is_used = false;
+}
+
 void responder::limit_memory() {
   if (written_bytes_ <= written_bytes_max) return;
   queries_.clear();
@@ -135,6 +145,7 @@ responder::kept_reply& responder::kept_for(std::string key, std::string_view nam
 }
 
 void responder::refresh(kept_reply& kept, record_type type, const services::view& view) {
+  kept.is_used = true;
   const bool is_new = kept.by_first.empty();
   const bool is_node = kept.name.meaning == zone_name::kind::node;
   const auto* service = reads_hosts(kept.name) ? nullptr : choose_service(kept.name.prefix, view).service;

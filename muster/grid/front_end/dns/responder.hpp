@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <utility>
 #include <vector>
+#include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/grid/front_end/dns/packet.hpp"
 #include "muster/grid/front_end/dns/zone.hpp"
@@ -52,6 +53,10 @@ class responder {
   [[nodiscard]] const lookups& lookups_of(byte_view query, const config::ip_address& sender,
                                           const services::view& view);
 
+  /// Call it before each query. Once a minute, it drops the replies that nobody has asked for since the last time.
+  void forget_unused(instant now);
+  [[nodiscard]] std::size_t kept_count() const noexcept { return kept_.size() + queries_.size(); }
+
  private:
   /// A question that was asked before. Writing a reply costs far more than sending it.
   struct kept_reply {
@@ -60,6 +65,7 @@ class responder {
     reply content{};
     std::vector<bytes> by_first{};  ///< by the number of the first answer; written on demand
     std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_sender`
+    bool is_used{false};                                             ///< since the last sweep
   };
 
   /// The bytes of a query that has come before, without its id. Reading a query costs more than answering it.
@@ -89,6 +95,7 @@ class responder {
   prng random_;
   std::unordered_map<std::string, kept_reply> kept_;
   std::unordered_map<std::string, kept_query> queries_;
+  instant sweep_at_{};
   std::string query_key_;         ///< kept for its memory
   std::size_t written_bytes_{0};  ///< since both maps were cleared
 };

@@ -95,6 +95,14 @@ TEST_F(partial_view, a_node_resolves_to_the_current_address_of_its_host) {
   EXPECT_EQ(code_of(answer("b.lan.node.consul")), response_code::no_such_name);
 }
 
+TEST_F(partial_view, memory_does_not_grow_with_ever_new_names) {
+  for (int second = 0; second < 3600; ++second) {
+    responder_.forget_unused(instant{} + std::chrono::seconds{second});
+    answer(fmt::format("name{}.service.consul", second));
+    ASSERT_LE(responder_.kept_count(), 3U * 60U) << second;
+  }
+}
+
 TEST_F(partial_view, a_server_failure_repeats_the_id_and_the_question) {
   auto expected = query_for("web.service.consul");
   const auto reply = server_failure(expected);

@@ -45,6 +45,7 @@ bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_
 
 std::optional<bytes> dns_door::answer(responder& zone, const question& asked,
                                       std::set<services::wake_request>& asleep) const {
+  zone.forget_unused(strand_.now());
   const auto lookups_in = [&](const services::view& view) -> const lookups& {
     return zone.lookups_of(asked.query, asked.sender, view);
   };
