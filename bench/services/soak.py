@@ -19,9 +19,9 @@ from pathlib import Path
 
 from sides import free_ports, wait_until
 
-# What the grid keeps for hours or days by design, it keeps here for a minute. Its logs fill within minutes, too.
+# What the grid keeps for hours or days by design, it keeps here for a minute. Its logs are small, too.
 SERVER_PROPERTIES = {"Muster.Registry.Agents.RemoveAfter": "30", "Muster.Registry.Agents.ForgetAfter": "60",
-                     "Muster.Registry.EventLogSizeMax": "1"}
+                     "Muster.Registry.EventLogSizeMax": "1", "Muster.Registry.Log.MaxBytes": "65536"}
 AGENT_PROPERTIES = {"Muster.Agent.Output.RemoveAfter": "60", "Muster.Log.Level": "error"}
 SAMPLE_INTERVAL_S = 10
 # An agent keeps a name for 30 minutes after its last reader, so only the second half of an hour can be level. A figure
