@@ -98,6 +98,16 @@ std::string markdown_parameters(const command_page& page, const shared_meanings&
   return markdown_table(own) + markdown_paragraph(fmt::format("It takes {}.", fmt::join(links, ", and ")));
 }
 
+/// Their own sections follow at once.
+std::string markdown_verbs(const std::vector<page_entry>& verbs) {
+  std::vector<std::string> links;
+  links.reserve(verbs.size());
+  for (const auto& verb : verbs) {
+    links.push_back(fmt::format("[`{}`](#{})", split_at(' ', verb.command).back(), page_name(verb.command)));
+  }
+  return markdown_paragraph(fmt::format("Its verbs are {}.", fmt::join(links, ", ")));
+}
+
 /// Adds the page's common sections to `common`.
 std::string markdown_page(const command_page& page, const shared_meanings& shared, std::vector<page_section>& common) {
   std::string out =
@@ -106,6 +116,8 @@ std::string markdown_page(const command_page& page, const shared_meanings& share
   for (const auto& section : page.sections) {
     if (section.is_common) {
       if (std::ranges::count(common, section.title, &page_section::title) == 0) common.push_back(section);
+    } else if (section.title == "Verbs") {
+      out += markdown_verbs(section.entries);
     } else if (!has_parameters(section)) {
       // A heading would give the page hundreds of equal anchors.
       out += fmt::format("\n**{}**\n{}", section.title, markdown_body(section));

@@ -2,7 +2,7 @@ openapi: 3.1.0
 info:
   title: Muster
   version: "1"
-  description: See guide-http.md for access and limits. `x-right` is the right that an operation needs.
+  description: See access.md for access, and grid-guarantees.md for limits. `x-right` is the right that an operation needs.
   license: {name: MIT, identifier: MIT}
 security: [{token: []}, {login: []}]
 
