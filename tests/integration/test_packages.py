@@ -102,6 +102,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/lib/systemd/system/muster-registry@.service": "-rw-r--r--",
             "/usr/share/doc/muster/CHANGELOG.md": "-rw-r--r--",
             "/usr/share/doc/muster/README.md": "-rw-r--r--",
+            "/usr/share/doc/muster/SECURITY.md": "-rw-r--r--",
             "/usr/share/doc/muster/changelog.gz": "-rw-r--r--",
             "/usr/share/doc/muster/copyright": "-rw-r--r--",
             "/usr/share/doc/muster/examples/grid/Hello.ice": "-rw-r--r--",
