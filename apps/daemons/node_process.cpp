@@ -17,9 +17,11 @@
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/registry/probes/disk_probe.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
+#include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
+#include "muster/net/tls_files.hpp"
 
 namespace muster::apps {
 namespace {
@@ -93,6 +95,10 @@ result<void> node_process::check() {
   if (auto opened = open_communicator(); !opened) return opened;
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
     return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
+  }
+  // The new process would start with such a certificate, but no replica would take its connections.
+  if (auto* tls = ice::tls_context_of(communicator_); tls != nullptr && ice::requires_roles(*communicator_)) {
+    if (auto trusted = net::check_as_peer(tls); !trusted) return trusted;
   }
   if (auto usable = check_ports(settings_, properties_); !usable) return usable;
   if (auto readable = check_stored_data(settings_); !readable) {

@@ -44,7 +44,17 @@ result<void> check_validity(const X509* certificate) {
   return {};
 }
 
-/// Verifies the context's certificate as a peer with the same authorities would, on either side of a connection.
+/// A node keeps its name while it runs, and its peers compare that name with the certificate's.
+result<void> check_same_name(const X509* old_certificate, const X509* new_certificate) {
+  const std::string old_name = node_name_in(old_certificate);
+  const std::string new_name = node_name_in(new_certificate);
+  if (new_name == old_name) return {};
+  return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate has the name '{}'; expected '{}'", new_name,
+              old_name);
+}
+
+}  // namespace
+
 result<void> check_as_peer(SSL_CTX* context) {
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
@@ -56,7 +66,9 @@ result<void> check_as_peer(SSL_CTX* context) {
       return fail(errc::limit_exceeded, "OpenSSL cannot verify the certificate: {}", take_tls_error());
     }
     X509_STORE_CTX_set_default(verifier.get(), purpose);
-    X509_STORE_CTX_set_depth(verifier.get(), SSL_CTX_get_verify_depth(context));
+    if (const int depth = SSL_CTX_get_verify_depth(context); depth >= 0) {
+      X509_STORE_CTX_set_depth(verifier.get(), depth);
+    }
     if (X509_verify_cert(verifier.get()) != 1) {
       ERR_clear_error();
       return fail(errc::invalid_argument, "IceSSL.CertFile: a peer that trusts IceSSL.CAs would refuse it: {}",
@@ -65,17 +77,6 @@ result<void> check_as_peer(SSL_CTX* context) {
   }
   return {};
 }
-
-/// A node keeps its name while it runs, and its peers compare that name with the certificate's.
-result<void> check_same_name(const X509* old_certificate, const X509* new_certificate) {
-  const std::string old_name = node_name_in(old_certificate);
-  const std::string new_name = node_name_in(new_certificate);
-  if (new_name == old_name) return {};
-  return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate has the name '{}'; expected '{}'", new_name,
-              old_name);
-}
-
-}  // namespace
 
 tls_files::tls_files(config::property_map properties, tls_use use, event_log& log)
     : properties_{with_absolute_directory(std::move(properties))},

@@ -14,6 +14,9 @@
 
 namespace muster::net {
 
+/// Verifies the context's certificate as a peer with the same authorities would, on either side of a connection.
+[[nodiscard]] result<void> check_as_peer(SSL_CTX* context);
+
 /// Follows the files that the `IceSSL.*` properties name, and makes a new `tls_context` when they are renewed. Files
 /// that peers would refuse do not replace the context. The cluster's transport and a replica's HTTPS port use it.
 ///

@@ -149,6 +149,14 @@ class RefusalTest(test_agent.AgentTest):
         shutil.copytree(self.grid.certificate("b", "--server"), folder, dirs_exist_ok=True)
         self.assert_refused_reload(agent, "'b'")
 
+    def test_a_certificate_of_another_authority_does_not_take_the_machine_off_the_grid(self):
+        folder = self.grid.certificate("a", "--server")
+        agent = self.grid.add_server("a", "--tls", folder).start()
+        foreign = self.grid.certificate("a", "--server", authority="other")
+        for name in ("cert.pem", "key.pem"):
+            shutil.copy(foreign / name, folder)
+        self.assert_refused_reload(agent, "would refuse it: unable to get local issuer certificate")
+
     def test_a_program_that_cannot_read_the_state_files_does_not_replace_the_running_one(self):
         agent = self.grid.add_server("a")
         agent.program = program = self.folder / "muster"

@@ -120,6 +120,13 @@ class UnitTests:
         self.machine.run(f"systemctl restart {AGENT}; systemctl reload {AGENT}")
         self.assertIn('"rack":"7"', self.machine.run("curl -sS 127.0.0.1:8500/v1/agent/self"))
 
+    def test_a_reload_is_not_refused_after_the_options_of_a_recovery_are_removed(self):
+        self.start_agent()
+        self.set_options(OPTIONS + " --force")
+        self.machine.run(f"systemctl restart {AGENT}")
+        self.set_options(OPTIONS)
+        self.machine.run(f"systemctl reload {AGENT}")
+
     def test_programs_outlive_failed_starts_and_are_adopted_once_the_file_is_mended(self):
         _, programs = self.start_agent()
         self.break_services()

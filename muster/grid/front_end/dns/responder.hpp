@@ -53,7 +53,7 @@ class responder {
   [[nodiscard]] const lookups& lookups_of(byte_view query, const config::ip_address& sender,
                                           const services::view& view);
 
-  /// Call it before each query. Once a minute, it drops the replies that nobody has asked for since the last time.
+  /// Call it before each query. Once a minute, it drops the replies that no query has used since the last time.
   void forget_unused(instant now);
   [[nodiscard]] std::size_t kept_count() const noexcept { return kept_.size() + queries_.size(); }
 
