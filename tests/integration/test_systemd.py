@@ -123,6 +123,7 @@ class UnitTests:
     def test_a_reload_is_not_refused_after_the_options_of_a_recovery_are_removed(self):
         self.start_agent()
         self.set_options(OPTIONS + " --force")
+        self.assert_reload_fails(AGENT, "OPTIONS has changed")
         self.machine.run(f"systemctl restart {AGENT}")
         self.set_options(OPTIONS)
         self.machine.run(f"systemctl reload {AGENT}")
