@@ -277,7 +277,10 @@ void node::handle_action_done(const action_done& done, instant now) {
   const auto drain = drains_.extract(done.ticket);
   if (!drain) return pass_to_server(done, now);
   const auto& [command, requester] = drain.mapped();
-  if (!done.failure) set_drained(command);
+  if (!done.failure) stored_drain_ = command;
+  // While a disk hangs, a drain and its resume can both wait. The drain must not stop servers when the disk returns.
+  const auto reverses = [&](const auto& later) { return later.second.first.is_drained != stored_drain_->is_drained; };
+  if (stored_drain_ && std::ranges::none_of(drains_, reverses)) set_drained(*std::exchange(stored_drain_, {}));
   shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
 }
 

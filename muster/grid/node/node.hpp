@@ -137,6 +137,7 @@ class node {
   node_protocol::daemon_condition condition_;
   node_protocol::node_condition reported_condition_;
   std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> drains_;  ///< being stored; by ticket
+  std::optional<node_protocol::drain_node> stored_drain_;  ///< stored, but one of `drains_` is about to reverse it
 
   std::map<std::string, entry> servers_;
   std::set<std::pair<instant, std::string>> deadlines_;

@@ -87,6 +87,11 @@ class test_node {
     core.handle_call_done({"s", calls.back().ticket, std::move(failure), std::move(account)}, now);
     turn();
   }
+  /// Completes the oldest write of a drain or a resume. Unlike other actions, these wait for the test.
+  void finish_drain(std::optional<error> failure = {}) {
+    core.handle_action_done({.ticket = drain_tickets_.at(finished_drains_++), .failure = std::move(failure)}, now);
+    turn();
+  }
   void advance_time(duration time) {
     const auto end_time = now + time;
     while (core.next_deadline() <= end_time) {
@@ -165,6 +170,7 @@ class test_node {
       plans = node_protocol::decode_stored_plans(store->content).value();
       return core.handle_action_done({.ticket = action.ticket}, now);
     }
+    if (std::holds_alternative<store_drained>(action.content)) return drain_tickets_.push_back(action.ticket);
     std::string step = std::array{"install", "erase", "store", "spawn", "", ""}[action.content.index()];
     action_done done{.server = action.server, .ticket = action.ticket, .pid = 4711};
     if (const auto* signal = std::get_if<signal_process>(&action.content)) {
@@ -182,6 +188,8 @@ class test_node {
 
   std::vector<outgoing> messages_;
   std::vector<std::string> steps_;
+  std::vector<std::uint64_t> drain_tickets_;
+  std::size_t finished_drains_{0};
   std::uint64_t last_request_{0};
 };
 
