@@ -35,6 +35,7 @@ struct database {
   // For the checker: what the replica has last shown.
   versions programs{};
   replication::term term{};
+  replication::term damaged_term{};  ///< `term` before the damage; it counts while `term` is none
   grid::provenance provenance{provenance::grid};
   instant last_force{};            ///< when the administrator has last forced a master of this history
   trust::revocations confirmed{};  ///< the administrator was told that the replica has stored these

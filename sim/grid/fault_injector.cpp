@@ -161,6 +161,7 @@ void fault_injector::spoil_database() {
               .roster = stored.roster,
               .machines = stored.machines,
               .revocations = stored.revocations,
+              .damaged_term = stored.term,
               .confirmed = stored.confirmed};
     // The replica knows what it has lost, so it must not go on as if nothing had happened.
     return ledger_.forgotten.clear();

@@ -62,11 +62,11 @@ bool reigns(const machine& master, const site& grid) {
   const auto& own = master.disk.database;
   const auto outranks = [&](const machine* other) {
     const auto& theirs = other->disk.database;
-    const bool is_chosen = theirs.provenance == provenance::grid
-                               ? !theirs.term.is_begun_by_copy()
-                               : theirs.term.origin() == replication::term_origin::promotion;
-    return theirs.last_force > own.last_force ||
-           (is_chosen && theirs.term != own.term && theirs.term.number >= own.term.number);
+    // A master stays replaced although its successor's database is damaged.
+    const auto term = theirs.term.is_none() ? theirs.damaged_term : theirs.term;
+    const bool is_chosen = theirs.provenance == provenance::grid ? !term.is_begun_by_copy()
+                                                                 : term.origin() == replication::term_origin::promotion;
+    return theirs.last_force > own.last_force || (is_chosen && term != own.term && term.number >= own.term.number);
   };
   return own.provenance == provenance::grid && std::ranges::none_of(grid.servers(), outranks);
 }

@@ -66,7 +66,9 @@ void remedies::find_a_master() {
   if (force && mentions(last_refusal_, "delete the record")) grid_.arbiter.lose_record();
   const auto chosen = round % candidates.size();
   admin_.promote(*candidates[force ? chosen : attempt], force, [=, this](const std::string& refusal) {
-    if (attempt == chosen) last_refusal_ = refusal;
+    // A forced promotion can reveal what the refusal of an ordinary one has hidden.
+    const bool is_hidden = mentions(last_refusal_, "delete the record") && mentions(refusal, "--force");
+    if (force || (attempt == chosen && !is_hidden)) last_refusal_ = refusal;
   });
 }
 
