@@ -123,7 +123,9 @@ result<api::response> agent_client::call(const api::request& asked) const {
     if (reason.find("certificate") != std::string::npos) {
       return fail(code, "the agent at {} is not trusted ({}); set MUSTER_CACERT to the grid's ca.pem", url_, reason);
     }
-    return fail(code, "no agent answers at {} ({}); start one with `muster agent --dev`, or give --agent or --locator",
+    return fail(code,
+                "no agent answers at {} ({}); start this machine's agent, or `muster agent --dev` for a trial, or give "
+                "--agent or --locator",
                 url_, reason);
   }
   api::response response{answer->status, std::move(answer->body)};

@@ -105,8 +105,9 @@ std::string own_certificate::early_warning(std::int64_t wall_clock_ms) const {
   const auto soon = std::chrono::milliseconds{wall_clock_ms} + std::chrono::days{14};
   if (ASN1_TIME_cmp_time_t(end, soon / std::chrono::seconds{1}) > 0) return {};
   return fmt::format(
-      "the certificate '{}' expires at {:%Y-%m-%d %H:%M} UTC; install a new one, and restart if Ice uses it", file_,
-      utc_of(end));
+      "the certificate '{}' expires at {:%Y-%m-%d %H:%M} UTC; install a new one, and then reload an agent, or restart "
+      "another daemon if Ice uses it",
+      file_, utc_of(end));
 }
 
 std::optional<std::string> own_certificate::warning() const {
