@@ -12,8 +12,10 @@ std::string loss_message(const durable_meta& own, const options& settings) {
   const std::string_view remedy =
       "promote a slave with `muster replicas promote NAME`, or move this database's folder away and restore a backup";
   if (own.last_role == role::master && !settings.has_arbiter) {
-    return fmt::format("{} a slave answers that has all its {} changes. If none has, give up the last ones: {}", lead,
-                       own.lost->history.last, remedy);
+    return fmt::format(
+        "{} a slave answers that has all its {} changes. If none has, give up the last ones: {}. If the "
+        "grid has another master, start this replica once with --initdb-from-replica and that master's name",
+        lead, own.lost->history.last, remedy);
   }
   return fmt::format("{} it has copied a master's. If there is no master, {}", lead, remedy);
 }
