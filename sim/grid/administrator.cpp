@@ -17,6 +17,13 @@ std::string refusal_of(const registry::admin_result<void>& outcome) {
   return outcome ? "" : outcome.error().cause.message;
 }
 
+/// Whether a promotion that has failed like this cannot make its replica the master later.
+bool has_no_effect(const error& cause, bool has_arbiter) {
+  // The arbiter's record already names the replica then.
+  if (has_arbiter && cause.message.find("cannot store its role") != std::string::npos) return false;
+  return cause.code == errc::conflict || cause.message.ends_with("has stepped down");
+}
+
 }  // namespace
 
 database restored_from(database backup) {
@@ -68,13 +75,17 @@ void administrator::drain(machine& server, node_index node, bool is_drained) {
   run_.say(server.name(), "** {} {}", is_drained ? "drains" : "resumes", machine_names.at(node));
   const auto command = ++ledger_.drain_commands.at(node);
   ledger_.is_drained.at(node).reset();
+  auto& unanswered = unanswered_drains_.at(node);
+  unanswered[command] = run_.now();
+  const auto note_answer = [=, this, &unanswered](const registry::admin_result<void>& outcome) {
+    if (!outcome) return;
+    unanswered.erase(command);
+    // An earlier command at another replica may still reach the node.
+    std::erase_if(unanswered, [&](const auto& sent) { return run_.now() - sent.second > seconds{30}; });
+    if (unanswered.empty() && command == ledger_.drain_commands.at(node)) ledger_.is_drained.at(node) = is_drained;
+  };
   server.replica()->administration().drain_node(operator_on_duty, std::string{machine_names.at(node)}, {is_drained},
-                                                /*is_forced=*/true,
-                                                [=, this](const registry::admin_result<void>& outcome) {
-                                                  if (outcome && command == ledger_.drain_commands.at(node)) {
-                                                    ledger_.is_drained.at(node) = is_drained;
-                                                  }
-                                                });
+                                                /*is_forced=*/true, note_answer);
 }
 
 void administrator::promote(machine& successor, bool force, const std::function<void(const std::string&)>& done) {
@@ -94,7 +105,7 @@ void administrator::promote(machine& successor, bool force, const std::function<
   asked.replica()->administration().promote_replica(
       operator_on_duty, successor.name(), force, [this, done, &successor, &busy_until, &how](const auto& outcome) {
         busy_until = {};
-        if (!outcome && outcome.error().cause.code == errc::conflict) how = mandate::none;
+        if (!outcome && has_no_effect(outcome.error().cause, run_.has_arbiter)) how = mandate::none;
         run_.say(successor.name(), "** promotion: {}", outcome ? "done" : refusal_of(outcome));
         run_.clock.after({}, [done, refusal = refusal_of(outcome)] { done(refusal); });
       });

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -71,6 +72,7 @@ class administrator {
   std::deque<database> backups_;
   catalog::state exported_;
   std::array<instant, machine_names.size()> promotion_ends_{};
+  std::array<std::map<std::uint64_t, instant>, agent_count> unanswered_drains_{};  ///< when each was sent
   std::uint64_t changes_acknowledged_{0};
 };
 

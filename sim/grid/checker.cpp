@@ -108,6 +108,8 @@ void checker::check_new_master(const machine& master) {
 }
 
 std::string checker::find_witness(const machine& master, const std::string& id) const {
+  // Nodes need some time to find a replica that has just started.
+  if (run_.now() - master.launched_at() < boot_time) return {};
   const auto& known = ledger_.programs.at(id);
   for (const auto* one : grid_.agents()) {
     const bool answers = one->has_daemon() && grid_.net.reaches(one->index(), master.index()) && !is_broken(*one) &&
