@@ -233,7 +233,7 @@ void node::execute(const node_protocol::shut_down_node& /*command*/, const calle
 
 void node::execute(const node_protocol::drain_node& command, const caller& requester) {
   shared_.effects.actions.push_back({/*server=*/{}, ++shared_.last_ticket, store_drained{command.is_drained}});
-  drains_[shared_.last_ticket] = {command, requester};
+  drains_.add(shared_.last_ticket, command, requester);
 }
 
 void node::set_drained(const node_protocol::drain_node& command) {
@@ -274,14 +274,10 @@ void node::handle_action_done(const action_done& done, instant now) {
   shared_.now = now;
   host_.note_done(now);
   if (grid_.handle(done) || plans_.handle(done) || revocations_.handle(done)) return;
-  const auto drain = drains_.extract(done.ticket);
-  if (!drain) return pass_to_server(done, now);
-  const auto& [command, requester] = drain.mapped();
-  if (!done.failure) stored_drain_ = command;
-  // While a disk hangs, a drain and its resume can both wait. The drain must not stop servers when the disk returns.
-  const auto reverses = [&](const auto& later) { return later.second.first.is_drained != stored_drain_->is_drained; };
-  if (stored_drain_ && std::ranges::none_of(drains_, reverses)) set_drained(*std::exchange(stored_drain_, {}));
-  shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
+  const auto requester = drains_.finish(done);
+  if (!requester) return pass_to_server(done, now);
+  if (const auto command = drains_.take_effective()) set_drained(*command);
+  shared_.answer(*requester, done.failure ? fail(*done.failure) : result<void>{});
 }
 
 void node::handle_call_done(const call_done& done, instant now) { pass_to_server(done, now); }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "muster/grid/node/context.hpp"
+#include "muster/grid/node/drain_queue.hpp"
 #include "muster/grid/node/host_watch.hpp"
 #include "muster/grid/node/plan_store.hpp"
 #include "muster/grid/node/replica_sessions.hpp"
@@ -136,8 +137,7 @@ class node {
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;
   node_protocol::node_condition reported_condition_;
-  std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> drains_;  ///< being stored; by ticket
-  std::optional<node_protocol::drain_node> stored_drain_;  ///< stored, but one of `drains_` is about to reverse it
+  drain_queue drains_;
 
   std::map<std::string, entry> servers_;
   std::set<std::pair<instant, std::string>> deadlines_;

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "muster/grid/node/context.hpp"
+#include "muster/grid/node/host.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
+
+namespace muster::grid_node {
+
+/// The drains and resumes that wait for the disk. While the disk hangs, a drain and its resume can both wait. The drain
+/// must not stop servers when the disk returns, so a command takes effect only if no waiting one reverses it.
+class drain_queue {
+ public:
+  void add(std::uint64_t ticket, const node_protocol::drain_node& command, const caller& requester) {
+    waiting_[ticket] = {command, requester};
+  }
+
+  /// Returns who has asked for this write, or nothing if it is another action.
+  [[nodiscard]] std::optional<caller> finish(const action_done& done) {
+    const auto found = waiting_.extract(done.ticket);
+    if (!found) return std::nullopt;
+    if (!done.failure) stored_ = found.mapped().first;
+    return found.mapped().second;
+  }
+
+  /// Returns the command that takes effect now, and only once.
+  [[nodiscard]] std::optional<node_protocol::drain_node> take_effective() {
+    if (!stored_) return std::nullopt;
+    const auto reverses = [is_drained = stored_->is_drained](const auto& later) {
+      return later.second.first.is_drained != is_drained;
+    };
+    if (std::ranges::any_of(waiting_, reverses)) return std::nullopt;
+    return std::exchange(stored_, std::nullopt);
+  }
+
+ private:
+  std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> waiting_;  ///< by ticket
+  std::optional<node_protocol::drain_node> stored_;
+};
+
+}  // namespace muster::grid_node
