@@ -69,6 +69,49 @@ TEST_P(receptionists_of, send_one_listing_for_registrations_that_are_made_togeth
   EXPECT_EQ(nodes.take_listings("B").size(), 1U) << "later gossip rounds cause no further listing";
 }
 
+TEST(a_registration, reaches_all_subscribers_in_one_hop) {
+  receptionists nodes;
+  nodes.start_all(3);
+  nodes.add("A", "one");
+  nodes.cluster.run(nodes.hop_time());
+  for (const char* name : {"A", "B", "C"}) {
+    const auto listings = nodes.take_listings(name);
+    ASSERT_EQ(listings.size(), 2U) << name;
+    EXPECT_TRUE(listings[0].refs.empty()) << name;
+    EXPECT_EQ(listings[1].refs.size(), 1U) << name;
+  }
+}
+
+TEST(a_registration, whose_push_is_lost_arrives_within_two_rounds) {
+  receptionists nodes;
+  nodes.start_all(2);
+  nodes.cluster.network.cut("at-A", "at-B");
+  nodes.add("A", "one");
+  nodes.cluster.run(nodes.hop_time());
+  EXPECT_EQ(nodes.refs("A"), paths{"/user/one"});
+  EXPECT_TRUE(nodes.refs("B").empty());
+  nodes.cluster.network.heal_all();
+  EXPECT_TRUE(nodes.run_until_refs("B", {"A/user/one"}, 2 * nodes.at("B").settings().gossip_interval));
+}
+
+TEST(a_find, gets_one_listing_from_the_view_of_its_node) {
+  receptionists nodes;
+  nodes.start_all(2);
+  nodes.add("A", "known");
+  ASSERT_TRUE(nodes.run_until_refs("B", {"A/user/known"}, nodes.hop_time()));
+  nodes.cluster.network.cut("at-A", "at-B");
+  nodes.add("A", "unknown");
+  probe<listing<text_message>> asker{nodes.cluster.system("B")};
+  nodes.at("B").tell(find{texts_key, asker.ref()});
+  nodes.cluster.run(milliseconds{1});
+  ASSERT_EQ(asker.messages().size(), 1U);
+  EXPECT_EQ(paths_of(asker.messages()[0].refs), paths{"A/user/known"});
+  nodes.cluster.network.heal_all();
+  nodes.cluster.run(seconds{5});
+  EXPECT_TRUE(nodes.all_nodes_list(2));
+  EXPECT_EQ(asker.messages().size(), 1U);
+}
+
 // --- refs of a listing ---
 
 TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {

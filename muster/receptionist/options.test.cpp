@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "muster/config/hocon.hpp"
+
 namespace muster::receptionist {
 namespace {
 
@@ -32,6 +34,16 @@ TEST(receptionist_options, an_option_overrides_a_property_which_overrides_the_de
   EXPECT_EQ(resolved->max_subscribers_total, 50U);
   EXPECT_EQ(resolved->gossip_interval, 250ms);
   EXPECT_TRUE(resolved->watch_registered);
+}
+
+TEST(receptionist_options, take_both_limits_from_hocon) {
+  const auto properties = config::read_hocon(
+      "cluster.receptionist { max-subscribers-per-key = 5, max-subscribers-total = 50 }", "node.conf");
+  ASSERT_TRUE(properties) << properties.error().message;
+  const auto resolved = options{}.configuration(*properties).resolve();
+  ASSERT_TRUE(resolved) << resolved.error().message;
+  EXPECT_EQ(resolved->max_subscribers_per_key, 5U);
+  EXPECT_EQ(resolved->max_subscribers_total, 50U);
 }
 
 TEST(receptionist_options, an_option_overrides_even_an_invalid_property) {

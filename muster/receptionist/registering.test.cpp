@@ -276,6 +276,25 @@ TEST_F(registering, by_default_keeps_a_stopped_actor_listed_and_messages_to_that
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::stopped), 1U);
 }
 
+TEST_F(registering, lets_a_watcher_of_a_stopped_actor_get_terminated) {
+  receptionist_.tell(register_{api_key, api_.ref()});
+  env_.run();
+  env_.system.stop(api_.ref());
+  env_.run();
+  using news = std::variant<listing<api_message>, terminated>;
+  int terminated_count = 0;
+  const auto watcher = env_.system.spawn<news>("watcher", [&](actor_context<news>& self, const news& received) {
+    if (const auto* found = std::get_if<listing<api_message>>(&received)) {
+      for (const auto& ref : found->refs) self.watch(ref);
+    } else {
+      ++terminated_count;
+    }
+  });
+  receptionist_.tell(find{api_key, watcher});
+  env_.run();
+  EXPECT_EQ(terminated_count, 1);
+}
+
 TEST_F(registering, while_alive_ends_with_the_actor) {
   probe<listing<api_message>> subscriber{env_.system};
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());

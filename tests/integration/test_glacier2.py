@@ -110,6 +110,17 @@ class RoutedTest(unittest.TestCase):
                         direct_proxy.ice_ping()
             session.keepAlive()
 
+    def test_the_master_has_four_managers_and_a_slave_two(self):
+        with communicator(self.grid.locator_of(self.master)) as client:
+            query = IceGrid.QueryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Query"))
+            wait_until(lambda: query.findObjectById(Ice.Identity("Registry-slave1", INSTANCE)), "the slave is listed")
+            for kind in ("SessionManager", "SSLSessionManager"):
+                managers = query.findAllObjectsByType(f"::Glacier2::{kind}")
+                self.assertCountEqual([manager.ice_getIdentity().name for manager in managers],
+                                      [kind, f"Admin{kind}", f"Admin{kind}-slave1"])
+                for manager in managers:
+                    self.assertTrue(manager.ice_isA(f"::Glacier2::{kind}"))
+
     def test_each_slave_has_a_manager_of_its_own(self):
         with Router(self.grid, "AdminSessionManager-slave1") as router, self.routed_client(router) as client:
             _, session = self.session(client, IceGrid.AdminSessionPrx)

@@ -6,7 +6,7 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
-from support.objects import wait_active_slaves
+from support.objects import TYPE, add, wait_active_slaves
 
 
 class Hello(Ice.Object):
@@ -82,6 +82,17 @@ class LocateTest(unittest.TestCase):
             self.slave.wait_phase("active")
             with hello_server(self.grid.locator_of(self.slave), "OtherAdapter"):
                 self.assertTrue(ping(client, "hello@OtherAdapter"))
+
+    def test_a_query_proxy_outlives_the_master(self):
+        add(self.master, "kept")
+        with communicator(self.grid.locator_of(self.master)) as client:
+            wait_until(lambda: ping(client, f"{INSTANCE}/Registry-slave1"), "the master lists the slave")
+            found = locator_of(client).findObjectById(Ice.Identity("Query", INSTANCE))
+            self.assertCountEqual([endpoint.getInfo().port for endpoint in found.ice_getEndpoints()],
+                                  [self.master.client_port, self.slave.client_port])
+            self.master.kill()
+            query = IceGrid.QueryPrx.uncheckedCast(found)
+            self.assertEqual(query.findObjectByType(TYPE).ice_getIdentity().name, "kept")
 
     def test_a_slave_restarted_without_its_master_serves_from_its_own_copy(self):
         with hello_server(self.grid.locator), communicator(self.grid.locator_of(self.slave)) as client:

@@ -55,6 +55,15 @@ class SlaveTest(unittest.TestCase):
                 registry.createSession("user", "any")
             self.assertIn("'Master'", raised.exception.reason)
 
+    def test_the_unnamed_replica_is_the_master(self):
+        self.assertNotIn("IceGrid.Registry.ReplicaName", self.master.configuration())
+        self.assertEqual([replica.health()["role"] for replica in self.grid.replicas], ["master", "slave"])
+        with communicator(self.grid.locator_of(self.slave)) as client:
+            for identity, name in (("Registry", "Master"), ("Registry-slave1", "slave1")):
+                registry = IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/{identity}"))
+                wait_until(registry.ice_id, f"the slave locates {identity}")
+                self.assertEqual(registry.createAdminSession("user", "any").getReplicaName(), name)
+
     def test_a_slave_refuses_every_change_and_names_the_master(self):
         self.check_refuses_changes("'slave1' is a slave, and the master is replica 'Master'")
         self.check_refuses_client_session()

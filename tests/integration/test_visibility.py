@@ -5,7 +5,7 @@ import unittest
 
 import Ice
 from support.grid import Grid, wait_until
-from support.ice_client import communicator, locator_of
+from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import ObjectAdder, administration, dummy_proxy, object_names, wait_active_slaves
 from test_registration import proxy, registry_at
 
@@ -21,6 +21,23 @@ class VisibilityTest(unittest.TestCase):
         wait_active_slaves(self.master, 2)
         self.locators = [locator_of(self.enterContext(communicator(self.grid.locator_of(slave))))
                          for slave in self.slaves]
+
+    def test_a_new_slave_copies_all_data_and_then_gets_each_change(self):
+        def add_one_of_each_kind(name):
+            with administration(self.master) as (client, admin):
+                admin.addApplication(IceGrid.ApplicationDescriptor(name=name))
+                registry_at(client, self.master).setAdapterDirectProxy(name, proxy(client))
+                admin.addObjectWithType(dummy_proxy(client, name), TYPE)
+
+        add_one_of_each_kind("before")
+        slave = self.grid.add("slave3").start()
+        wait_active_slaves(self.master, 3)
+        add_one_of_each_kind("after")
+        self.master.kill()
+        with administration(slave) as (_, copy):
+            objects = [info.proxy.ice_getIdentity().name for info in copy.getObjectInfosByType(TYPE)]
+            for names in (copy.getAllApplicationNames(), copy.getAllAdapterIds(), objects):
+                self.assertCountEqual(names, ["before", "after"])
 
     def test_an_added_object_is_found_and_a_removed_one_is_not(self):
         with ObjectAdder(self.master, "noise"), administration(self.master) as (client, admin):
