@@ -6,12 +6,15 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from support.agents import AgentGrid
 from support.grid import wait_until
 from support.ports import free_port
 from support.program import Program
 
 SOURCES = Path(__file__).resolve().parents[2]
 RELEASED = SOURCES / "tests/released"
+# The pages of the manual may move, although the list of 0.4.0 has them.
+MANUAL = "share/doc/muster/docs/"
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(users LANGUAGES CXX)
@@ -31,6 +34,8 @@ find_package(muster 0.3 REQUIRED COMPONENTS arbiter registry)
 check_targets(0.3.0)
 find_package(muster 0.4 REQUIRED COMPONENTS arbiter registry)
 check_targets(0.4.0)
+find_package(muster 0.5 REQUIRED COMPONENTS arbiter client registry)
+check_targets(0.5.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
 add_executable(chat ${RELEASED}/0.2.0/chat.cpp)
@@ -47,6 +52,8 @@ add_executable(watching_greeter ${RELEASED}/0.4.0/greeter.cpp)
 foreach(program greeter fifth watching_greeter)
   target_link_libraries(${program} PRIVATE muster::actors)
 endforeach()
+add_executable(sixth ${RELEASED}/0.5.0/program.cpp)
+target_link_libraries(sixth PRIVATE muster::actors muster::client)
 """
 
 
@@ -71,6 +78,18 @@ class ReleasedProgramsTest(unittest.TestCase):
         run("ninja", "-C", self.build, program)
         return str(self.build / program)
 
+    def linked_by_pkg_config(self, program, module):
+        linked = self.built(program) + "_by_pkg_config"
+        [compiled] = self.build.glob(f"CMakeFiles/{program}.dir/**/program.cpp.o")
+        [folder] = self.prefix.glob("**/pkgconfig")
+        flags = run("env", f"PKG_CONFIG_PATH={folder}", "pkg-config", "--libs", module).split()
+        run(os.environ["MUSTER_CXX"], compiled, *flags, "-o", linked)
+        return linked
+
+    def run_beside_an_agent(self, program):
+        agent = self.enterContext(AgentGrid()).add_server("a").start()
+        return run("env", f"MUSTER_ADDR={agent.address}", program, f"127.0.0.1:{free_port()}")
+
     def test_the_program_of_d0d1d53_runs(self):
         self.assertEqual(run(self.built("first")), "done\n")
 
@@ -86,14 +105,15 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_the_program_of_0_4_0_runs(self):
         self.assertEqual(run(self.built("fifth")), "done\n")
 
+    def test_the_program_of_0_5_0_runs(self):
+        self.assertEqual(self.run_beside_an_agent(self.built("sixth")), "done\n")
+
     def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
         """test_packages.py links the other modules: muster-actors, muster and muster-registry."""
-        self.built("third")
-        [compiled] = self.build.glob("CMakeFiles/third.dir/**/program.cpp.o")
-        [folder] = self.prefix.glob("**/pkgconfig")
-        flags = run("env", f"PKG_CONFIG_PATH={folder}", "pkg-config", "--libs", "muster-arbiter").split()
-        run(os.environ["MUSTER_CXX"], compiled, *flags, "-o", self.build / "by_pkg_config")
-        self.assertEqual(run(self.build / "by_pkg_config"), "done\n")
+        self.assertEqual(run(self.linked_by_pkg_config("third", "muster-arbiter")), "done\n")
+
+    def test_the_program_of_0_5_0_links_with_the_pkg_config_module_muster_client(self):
+        self.assertEqual(self.run_beside_an_agent(self.linked_by_pkg_config("sixth", "muster-client")), "done\n")
 
     def test_every_include_path_of_every_release_leads_to_a_header(self):
         headers = {header for file in RELEASED.glob("*/headers.txt") for header in file.read_text().split()}
@@ -102,12 +122,13 @@ class ReleasedProgramsTest(unittest.TestCase):
         run(os.environ["MUSTER_CXX"], "-std=c++20", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
             f"-I{self.prefix}/include/muster/slice", source)
 
-    def test_every_other_path_of_0_4_0_is_installed(self):
+    def test_every_other_released_path_outside_the_manual_is_installed(self):
         run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", self.prefix, "--component", "runtime")
         [modules] = self.prefix.glob("**/pkgconfig")
         libraries = str(modules.parent.relative_to(self.prefix))
-        paths = (RELEASED / "0.4.0/paths.txt").read_text().replace("LIBDIR", libraries).split()
-        self.assertEqual([path for path in paths if not (self.prefix / path).is_file()], [])
+        paths = {path.replace("LIBDIR", libraries) for file in RELEASED.glob("*/paths.txt")
+                 for path in file.read_text().split() if not path.startswith(MANUAL)}
+        self.assertEqual([path for path in sorted(paths) if not (self.prefix / path).is_file()], [])
 
     def test_the_program_in_the_readme_of_0_2_0_finds_the_actor_of_another_node(self):
         chat = self.built("chat")

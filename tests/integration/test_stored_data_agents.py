@@ -1,4 +1,4 @@
-"""The agents' folders and the certificates of releases 0.3.0 and 0.4.0 open whole. Their README.md in tests/released
+"""The agents' folders and the certificates of releases 0.3.0 to 0.5.0 open whole. Their README.md in tests/released
 says what they hold."""
 
 import json
@@ -240,6 +240,59 @@ class Release040Test(Release030Test):
 
     def test_an_agent_knows_that_its_machine_has_had_the_address_that_it_lacks_now(self):
         self.start_third_agent(Muster__Agent__Address="192.0.2.9").wait_log("event=address_lost address=192.0.2.9")
+
+
+@needs_namespaces
+class Release050Test(Release040Test):
+    release = "0.5.0"
+
+    def setUp(self):
+        super().setUp()
+        Path("/run/site.env").write_text("SIZE=large\n")  # the test's namespaces have their own /run
+
+    def test_no_state_file_is_reported_as_unusable(self):
+        self.start()
+        self.start_third_agent().wait_joined()
+        for agent in self.grid.agents:
+            self.assertNotIn("state_file_unusable", agent.log())
+
+    def test_without_a_replica_the_copy_gets_its_file_of_variables(self):
+        self.start_alone(self.agent)
+        [entry] = [entry for entry in self.last_answers["site"] if entry["Node"]["Node"] == "n"]
+        wait_equal(lambda: ask(entry["Service"]["Port"])["environment"].get("SIZE"), "large")
+
+    def test_the_stored_output_is_shown_with_its_times(self):
+        self.start()
+        wait_equal(lambda: self.server.muster("logs", "site-2", "--timestamps"),
+                   (self.stored / "agent-n-logs.txt").read_text("utf-8"))
+
+    def test_the_server_refuses_the_revoked_certificate_and_accepts_the_later_one_of_that_name(self):
+        # The server's node would otherwise stand in for the file beside the database.
+        (self.server.data / "node/muster/revocations").unlink(missing_ok=True)
+        self.start(self.server)
+        self.assertEqual(self.server.api(self.server.token).get("/revocations"),
+                         json.loads((self.stored / "revocations.json").read_text("utf-8")))
+        second = self.grid.add_server("s", self.server, "--tls", self.tls / "s-revoked").start(wait=False)
+        self.server.wait_log("event=revoked_certificate_refused name=s")
+        second.kill()
+        second.options[-1] = str(self.tls / "s-renewed")
+        second.start()
+        self.assertIn("deployer", second.muster("token", "list", token=self.server.token))
+
+    def test_without_a_replica_the_plain_agent_refuses_the_revoked_server(self):
+        revoked = self.grid.add_server("s", "--tls", self.tls / "s-revoked")
+        revoked.client_port = SERVER_PORT
+        revoked.start()
+        self.start_alone(self.agent).wait_log("event=revoked_certificate_refused name=s")
+
+    def test_a_revocation_names_the_program_that_the_machine_once_had(self):
+        self.start(self.server)
+        self.assertIn("gone: gone-1", self.server.muster("nodes", "revoke", "n"))
+
+    def test_the_certificate_without_programs_keeps_that_limit(self):
+        self.start(self.server)
+        self.grid.add_agent("p", self.server, "--tls", self.tls / "p", Muster__Node__RunsPrograms=1).start()
+        self.assertIs(self.server.api().get("/nodes/p")["runs_programs"], False)
 
 
 if __name__ == "__main__":

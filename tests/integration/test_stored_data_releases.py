@@ -1,9 +1,10 @@
-"""What releases 0.1.0 to 0.4.0 stored opens whole. Their README.md in tests/released says what the files hold."""
+"""What releases 0.1.0 to 0.5.0 stored opens whole. Their README.md in tests/released says what the files hold."""
 
 import contextlib
 import json
 import os
 import shutil
+import time
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -12,11 +13,13 @@ import Ice
 from support import objects
 from support.api import Api
 from support.commands import muster
-from support.descriptors import XML
+from support.descriptors import XML, application, server
 from support.grid import wait_until
 from support.ice_client import IceGrid
+from support.move import LOCATOR_PROPERTY, MovingGrid
 from support.node_test import State
 from support.operator_test import OperatorTest
+from support.ports import free_port
 from support.privileges import needs_namespaces
 from support.run_test import PLAIN_WEB, ask
 from support.services import Agent, ttl, wait_equal
@@ -295,6 +298,50 @@ class Release040Test(Release030Test):
         self.master.start()
         muster("db", "diverged", tail, "--apply", f"--Ice.Default.Locator={self.grid.locator}")
         self.assertEqual(objects.object_names(self.master), {"lost"})
+
+
+class Release050Test(Release040Test):
+    release = "0.5.0"
+
+    def test_both_replicas_list_the_versions_as_they_were(self):
+        for replica in self.start_both():
+            for name, versions in json.loads(self.text("versions.json")).items():
+                self.assertEqual(Api(replica).get(f"/applications/{name}/versions"), versions)
+
+    def test_a_rollback_brings_back_each_earlier_version(self):
+        self.master.start()
+        for name, version, colour in (("kept", "1", "red"), ("kept", "2", "green"), ("logged", "1", "red")):
+            self.muster("app", "rollback", name, version)
+            self.assertEqual(self.admin.getApplicationInfo(name).descriptor.variables, {"colour": colour})
+
+    def test_the_rollout_is_resumed_with_its_stable_time_and_makes_a_version(self):
+        self.master.start()
+        self.grid.open_gate("r1")
+        self.grid.add_node("node2").start()
+        for name in ("r1", "r2"):
+            self.wait_state(name, State.Active)
+        self.assertEqual(self.ask("r2.Hello", property_name="Version"), "1")
+        began_at = time.monotonic()
+        self.muster("app", "resume", "rolled")
+        self.assertGreaterEqual(time.monotonic() - began_at, 2)
+        self.assertEqual(self.ask("r2.Hello", property_name="Version"), "2")
+        self.assertEqual(len(Api(self.master).get("/applications/rolled/versions")), 2)
+
+    def test_the_imported_master_takes_no_client_before_it_has_reached_icegrid(self):
+        self.master.database += "-imported"
+        restore_folder(Path(self.master.database), self.release, "imported")
+        self.master.start(wait=False, **{LOCATOR_PROPERTY: f"TestGrid/Locator:tcp -h 127.0.0.1 -p {free_port()}"})
+        self.master.wait_log("takes no clients until")
+        self.assertFalse(self.master.accepts_clients())
+
+    def test_the_master_disables_the_stock_server_whose_node_has_forgotten_that(self):
+        grid = self.enterContext(MovingGrid())
+        grid.start_icegrid(application(node1=[server("off")]))
+        grid.import_data()
+        restore_folder(Path(grid.master.database), self.release, "repairs")
+        grid.give_stock_master_another_port()
+        grid.start_master()
+        wait_equal(lambda: grid.admin(grid.stock_master).isServerEnabled("off"), False)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,1 @@
+<icegrid><application name="flags"><variable name="colour" value="red"/></application></icegrid>
