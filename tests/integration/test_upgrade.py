@@ -1,7 +1,7 @@
 """Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
 
-Subclasses repeat the tests with the releases 0.3.0 (`RELEASED_0_3`) and 0.2.0 (`RELEASED_0_2`). Earlier releases are
-covered by what they stored and sent: see test_stored_data*.py.
+Subclasses repeat the tests with the releases 0.4.0 (`RELEASED_0_4`), 0.3.0 (`RELEASED_0_3`) and 0.2.0 (`RELEASED_0_2`).
+Earlier releases are covered by what they stored and sent: see test_stored_data*.py.
 """
 
 import os
@@ -20,9 +20,10 @@ from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
 import test_routing as routing
 
-for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
+for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_4", "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
     assert variable in os.environ, f"{variable} names a released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
+RELEASED_0_4 = os.environ["MUSTER_RELEASED_0_4"]
 RELEASED_0_3 = os.environ["MUSTER_RELEASED_0_3"]
 RELEASED_0_2 = os.environ["MUSTER_RELEASED_0_2"]
 
@@ -238,6 +239,18 @@ class RegistryTest(unittest.TestCase):
         self.assertEqual(self.content(master), before)
         self.add_object(master, "four")
         wait_until(lambda: "four" in self.run_admin(master, "object list").split(), "the master accepts changes")
+
+
+class ClusterWith040Test(ClusterTest):
+    released = RELEASED_0_4
+
+
+class MixedMembersWith040Test(MixedMembersTest):
+    released = RELEASED_0_4
+
+
+class RegistryWith040Test(RegistryTest):
+    released = RELEASED_0_4
 
 
 class ClusterWith030Test(ClusterTest):

@@ -13,7 +13,7 @@ from support.grid import MUSTER, wait_until
 from support.nodes import is_alive
 from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, ttl, wait_equal
-from test_upgrade import RELEASED, RELEASED_0_3, version_of
+from test_upgrade import RELEASED, RELEASED_0_3, RELEASED_0_4, version_of
 
 TAGGED = {"wan": {"Address": "192.0.2.1", "Port": 443}}
 
@@ -138,11 +138,28 @@ class EachDirection:
         wait_until(lambda: self.command_of(MUSTER, "token", "create", "later"), "the new master takes changes")
 
 
-class ReleasedServerTest(EachDirection, AgentsTest):
+class EachDirectionSince050(EachDirection):
+    def test_a_slave_of_the_other_version_keeps_the_versions_and_its_command_rolls_back(self):
+        slave = self.add("b", self.plain_program, "--server", self.server).start()
+        for colour in ("red", "blue"):
+            self.command_of(self.server_program, "run", "web", "--on", "n", "--delay", "0s", "--stable", "100ms", "--",
+                            "./web", colour)
+        wait_equal(lambda: len(slave.api().get("/applications/web/versions")), 2)
+        self.command_of(self.plain_program, "app", "rollback", "web", "--delay", "0s")
+        self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [["red"]])
+
+    def test_a_revocation_reaches_a_slave_and_a_plain_agent_of_the_other_version(self):
+        slave = self.add("b", self.plain_program, "--server", self.server).start()
+        self.assertNotIn("too old", self.server.muster("nodes", "revoke", "n"))
+        self.agent.wait_log("event=own_certificate_revoked")
+        wait_equal(lambda: [row["name"] for row in slave.api(self.server.token).get("/revocations")], ["n"])
+
+
+class ReleasedServerTest(EachDirectionSince050, AgentsTest):
     server_program, plain_program = RELEASED, MUSTER
 
 
-class ReleasedPlainAgentTest(EachDirection, AgentsTest):
+class ReleasedPlainAgentTest(EachDirectionSince050, AgentsTest):
     server_program, plain_program = MUSTER, RELEASED
 
 
@@ -253,16 +270,16 @@ class RollingUpgradeTest(AgentsTest):
         self.check_upgrade((self.server, self.agent), kill_and_start)
 
 
-class RevocationTest(AgentsTest):
+class RevocationWith040Test(AgentsTest):
     def test_the_command_names_the_machines_that_are_too_old_to_obey(self):
-        self.start_pair(MUSTER, RELEASED)
-        self.add("b", RELEASED, "--server", self.server).start()
+        self.start_pair(MUSTER, RELEASED_0_4)
+        self.add("b", RELEASED_0_4, "--server", self.server).start()
         self.assertRegex(self.server.muster("nodes", "revoke", "lost"), "too old to obey.*replica 'b'.*node 'n'")
         for daemon in ("replica 'b'", "node 'n'"):
             wait_until(lambda: f"{daemon} is too old to refuse" in self.server.muster("status"), "it is a problem")
 
     def test_a_released_master_does_not_pretend_to_revoke(self):
-        self.start_pair(RELEASED, MUSTER)
+        self.start_pair(RELEASED_0_4, MUSTER)
         slave = self.add("b", MUSTER, "--server", self.server).start()
         for agent in (self.server, self.agent, slave):
             self.assertIn("too old", agent.muster("nodes", "revoke", "n", token=self.server.token, status=1))
@@ -272,7 +289,7 @@ class RevocationTest(AgentsTest):
         self.agent = self.add("n", MUSTER, self.server)
         folder = Path(self.grid.directory, "ca-n")
         shutil.rmtree(folder)
-        made = run(RELEASED, "tls", "certificate", "n", "--ca", folder.with_name("ca"), "--out", folder)
+        made = run(RELEASED_0_4, "tls", "certificate", "n", "--ca", folder.with_name("ca"), "--out", folder)
         self.assertEqual(made.returncode, 0, made.stderr)
         self.agent.start()
         self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web")
@@ -280,7 +297,7 @@ class RevocationTest(AgentsTest):
         self.agent.wait_log("event=own_certificate_revoked")
 
 
-class UpdateTest(AgentsTest):
+class UpdateWith040Test(AgentsTest):
     def run_web(self, argument, *options, status=0):
         return self.command_of(MUSTER, "run", "web", "--delay", "0s", *options, "--", "./web", argument, status=status)
 
@@ -288,8 +305,8 @@ class UpdateTest(AgentsTest):
         return len(self.server.api().get("/applications/web/versions"))
 
     def test_versions_are_kept_once_the_last_replica_is_upgraded(self):
-        self.start_pair(MUSTER, RELEASED)
-        slave = self.add("b", RELEASED, "--server", self.server).start()
+        self.start_pair(MUSTER, RELEASED_0_4)
+        slave = self.add("b", RELEASED_0_4, "--server", self.server).start()
         for colour in ("red", "blue"):
             self.run_web(colour)
         self.assertIn("upgrade replica 'b'", self.run_web("green", "--stable", "1s", status=1))
@@ -304,7 +321,7 @@ class UpdateTest(AgentsTest):
         self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [["blue"]])
 
     def test_a_released_node_gets_no_program_with_a_file_of_variables(self):
-        self.start_pair(MUSTER, RELEASED)
+        self.start_pair(MUSTER, RELEASED_0_4)
         (self.folder / "env").touch()
         self.assertIn("too old", self.run_web("red", "--on", "n", "--env-file", "env", status=1))
         printed = self.run_web("red", "--on", "a", "--env-file", "env", "--print")
@@ -321,7 +338,7 @@ class UpdateTest(AgentsTest):
         self.assertEqual(self.starts(), [])
 
     def test_the_output_of_an_adopted_program_is_still_shown(self):
-        self.start_pair(RELEASED, RELEASED)
+        self.start_pair(RELEASED_0_4, RELEASED_0_4)
         self.run_web("say=hello", "--on", "n")
         self.install(self.agent, MUSTER)
         self.agent.reload()
@@ -330,22 +347,22 @@ class UpdateTest(AgentsTest):
         self.assertRegex(self.command_of(MUSTER, "logs", "web", "-t"), "Z hello")
 
 
-class GoingBackTest(AgentsTest):
+class GoingBackTo040Test(AgentsTest):
     def test_a_reload_into_the_release_is_refused_but_a_restart_goes_back(self):
         self.start_pair(MUSTER, MUSTER)
         self.agent.consul.register("w")
         for agent in (self.agent, self.server):
-            self.install(agent, RELEASED)
+            self.install(agent, RELEASED_0_4)
             agent.signal(signal.SIGUSR2)
-            agent.wait_log(f"muster {version_of(RELEASED)}, which cannot read the state files")
+            agent.wait_log(f"muster {version_of(RELEASED_0_4)}, which cannot read the state files")
             self.assertEqual(agent.stop(), 0)
             agent.start()
             self.wait_health({"n/w": "passing"}, "web")
 
 
-class PromotionTest(AgentsTest):
+class PromotionWith040Test(AgentsTest):
     def test_a_promotion_without_force_does_not_stop_the_program_of_a_released_node(self):
-        self.start_pair(MUSTER, RELEASED)
+        self.start_pair(MUSTER, RELEASED_0_4)
         slave = self.add("b", MUSTER, "--server", self.server).start()
         self.agent.wait_log("event=session_opened replica=b")
         slave.stop()
@@ -357,12 +374,32 @@ class PromotionTest(AgentsTest):
         self.assertRegex(refusal, "server 'late-1', which node 'n' runs; .* --force")
 
 
-class ServerOf030Test(ReleasedServerTest):
-    server_program = RELEASED_0_3
+class ServerOf040Test(EachDirection, AgentsTest):
+    server_program, plain_program = RELEASED_0_4, MUSTER
 
 
-class PlainAgentOf030Test(ReleasedPlainAgentTest):
-    plain_program = RELEASED_0_3
+class PlainAgentOf040Test(EachDirection, AgentsTest):
+    server_program, plain_program = MUSTER, RELEASED_0_4
+
+
+class CurrentCommandsWith040Test(CurrentCommandsTest):
+    agent_program = RELEASED_0_4
+
+
+class CommandsOf040Test(ReleasedCommandsTest):
+    program = RELEASED_0_4
+
+
+class RollingUpgradeFrom040Test(RollingUpgradeTest):
+    released = RELEASED_0_4
+
+
+class ServerOf030Test(EachDirection, AgentsTest):
+    server_program, plain_program = RELEASED_0_3, MUSTER
+
+
+class PlainAgentOf030Test(EachDirection, AgentsTest):
+    server_program, plain_program = MUSTER, RELEASED_0_3
 
 
 class CurrentCommandsWith030Test(CurrentCommandsTest):

@@ -10,7 +10,7 @@ from support.grid import MUSTER, wait_until
 from support.node_test import State
 from support.operator_test import OperatorTest
 from test_rolling import ROLLING, server_xml
-from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, version_of
+from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, RELEASED_0_4, version_of
 
 
 class MixedGridTest(OperatorTest):
@@ -164,6 +164,10 @@ class MixedGridTest(OperatorTest):
             self.assertEqual(self.ask("a.Hello", slave), "a")
             self.assertFalse(self.admin.isServerEnabled("off"))
             self.assertTrue(precious.exists())
+
+
+class MixedGridWith040Test(MixedGridTest):
+    released = RELEASED_0_4
 
 
 class MixedGridWith030Test(MixedGridTest):
