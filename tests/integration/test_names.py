@@ -167,8 +167,9 @@ class NamesTest(unittest.TestCase):
 
 class MuchTrafficTest(unittest.TestCase):
     LIMIT_BYTES = 16 * 1024 * 1024  # the smallest value that InFlightBytesMax allows
-    # The timeout is long, because this test is not about speed and sanitizers are slow.
-    PROPERTIES = {"Muster.Registry.InFlightBytesMax": str(LIMIT_BYTES), "Muster.Registry.ReplicationTimeout": "30000"}
+    # The timeouts are long, because this test is not about speed and sanitizers are slow.
+    PROPERTIES = {"Muster.Registry.InFlightBytesMax": str(LIMIT_BYTES), "Muster.Registry.ReplicationTimeout": "30000",
+                  "Muster.Registry.MasterSilenceTimeout": "30000"}
 
     def test_a_slave_keeps_its_session_when_its_total_traffic_exceeds_in_flight_bytes_max(self):
         with Grid(properties=self.PROPERTIES) as grid:

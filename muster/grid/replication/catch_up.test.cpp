@@ -557,6 +557,18 @@ TEST_F(catch_up, a_slave_whose_endpoints_change_stays_active) {
   EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
 }
 
+// A starting slave learns the state of its disk, and its URL, just while it opens its first session.
+TEST_F(catch_up, a_starting_slave_does_not_abandon_its_first_session) {
+  start_master();
+  start_slave("A");
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::opening); }, seconds{5}));
+  cluster_.at("A").replica->handle_endpoints(text("moved"), cluster_.now());
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.run(seconds{2});
+  EXPECT_EQ(cluster_.at("M").replicas.replicas[1].endpoints, text("moved"));
+  EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
+}
+
 TEST_F(catch_up, endpoints_that_change_during_a_snapshot_reach_the_master) {
   start_master();
   write("M", 0, 1000);

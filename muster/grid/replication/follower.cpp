@@ -225,17 +225,18 @@ void follower::set_replica_set_from_discovery(instant now) {
 
 void follower::open_session(const discovery::answer& upstream, instant now) {
   upstream_ = upstream;
+  last_attempt_ = {last_attempt_.number + 1};
   stage_ = stage::opening;
   due_ = now + shared_.options.open_timeout;
   set_phase(phase::opening);
-  shared_.send(upstream.from, open{.attempt = ++last_attempt_,
+  shared_.send(upstream.from, open{.attempt = last_attempt_.number,
                                    .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
                                    .wants_snapshot = wants_snapshot_,
                                    .from = shared_.describe_self()});
 }
 
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
-  if (stage_ != stage::opening || received.attempt != last_attempt_ || from != upstream_.from) return;
+  if (stage_ != stage::opening || received.attempt != last_attempt_.number || from != upstream_.from) return;
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!copy_from_.empty()) {
     copy_failed(received.message, !is_temporary, now);
@@ -249,7 +250,8 @@ void follower::handle_refused(peer_id from, const refused& received, instant now
 }
 
 void follower::handle_opened(peer_id from, const opened& received, instant now) {
-  const bool is_awaited = stage_ == stage::opening && received.attempt == last_attempt_ && from == upstream_.from;
+  const bool is_awaited =
+      stage_ == stage::opening && received.attempt == last_attempt_.number && from == upstream_.from;
   if (!is_awaited) {
     if (!session_ || session_->id != received.session) {
       shared_.send(from,
@@ -436,12 +438,8 @@ void follower::observe(const self_description& other, instant now) {
 
 void follower::announce_endpoints(instant now) {
   if (!copy_from_.empty()) return;
-  if (stage_ == stage::opening) {
-    search(now);  // the unanswered `open` message has the old endpoints, so start again
-  } else if (session_) {
-    session_->endpoints_changed = true;
-    if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
-  }
+  last_attempt_.has_old_endpoints = true;
+  if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
 }
 
 std::optional<replica_info> follower::current_master() const {

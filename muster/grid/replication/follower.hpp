@@ -98,6 +98,12 @@ class follower {
   };
   enum class write_kind : std::uint8_t { nothing, terms, changes, chunk, snapshot };
 
+  /// An `open` message that this replica has sent.
+  struct attempt {
+    std::uint64_t number{0};  ///< so that an answer to an older one is recognized
+    bool has_old_endpoints{false};
+  };
+
   struct session {
     session_id id;
     peer_id peer;
@@ -108,7 +114,6 @@ class follower {
     instant last_received{};
     instant last_sent{};
     serial acknowledged{};             ///< the last change that the master has declared successful
-    bool endpoints_changed{false};     ///< this replica's endpoints have changed since `open`
     std::optional<append> deferred{};  ///< a message that arrived while the store was busy
   };
 
@@ -177,9 +182,9 @@ class follower {
   std::optional<instant> search_end_;
   instant last_contact_{instant::min()};
   bool has_seen_master_end_{false};
-  term announced_term_;            // of the last master that has made this slave search at once
-  std::uint64_t last_attempt_{0};  // numbers the `open` messages, so that an answer to an older one is recognized
-  discovery::answer upstream_;     // the replica that was last asked for a session
+  term announced_term_;  // of the last master that has made this slave search at once
+  attempt last_attempt_;
+  discovery::answer upstream_;  // the replica that was last asked for a session
   std::optional<session> session_;
   bool wants_snapshot_{false};
   bool is_saving_tail_{false};

@@ -68,7 +68,9 @@ void follower::acknowledge(instant now) {
   } else {
     appended out{
         .session = session_->id, .last = shared_.history().last, .replica_set_version = session_->replica_set_version};
-    if (session_->endpoints_changed && !replica_set_shows_own_endpoints()) out.endpoints = shared_.options.endpoints;
+    if (last_attempt_.has_old_endpoints && !replica_set_shows_own_endpoints()) {
+      out.endpoints = shared_.options.endpoints;
+    }
     shared_.send(session_->peer, std::move(out), session_->version);
   }
 }
