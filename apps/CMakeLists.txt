@@ -1,6 +1,9 @@
 # Builds the program muster. Everything but main.cpp is in libraries, so that tests can link it.
 file(GLOB_RECURSE tests CONFIGURE_DEPENDS *.test.cpp)
 
+# Ninja begins with the targets that are declared first. This one takes longest, so the others compile beside it.
+add_library(muster_apps STATIC)
+
 # The parsers of command lines are compiled together, because they alone include CLI11. Releases have installed them
 # as a part of muster::config_programs; see cmake/released_names.cmake.
 set(parts *_command_line daemon_parser program_arguments property_argument show_text completion_script tree/*)
@@ -22,7 +25,7 @@ target_link_libraries(muster_console_command PUBLIC muster_config PRIVATE muster
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS common/*.cpp commands/*.cpp daemons/*.cpp)
 list(REMOVE_ITEM sources ${tests} ${command_lines} ${console_command})
-add_library(muster_apps STATIC ${sources})
+target_sources(muster_apps PRIVATE ${sources})
 muster_precompile(muster_apps <Ice/Ice.h>)
 target_compile_definitions(muster_apps PUBLIC MUSTER_VERSION="${PROJECT_VERSION}")
 muster_link_folders(muster_apps DEPENDS grid/agent grid/ice grid/local_locator ice/runtime arbiter client)

@@ -8,8 +8,8 @@
 set(MUSTER_STOCK_SLICE
     Glacier2/PermissionsVerifier Glacier2/PermissionsVerifierF Glacier2/Router Glacier2/RouterF Glacier2/SSLInfo
     Glacier2/Session
-    IceGrid/Admin IceGrid/Descriptor IceGrid/Exception IceGrid/FileParser IceGrid/PluginFacade IceGrid/Registry
-    IceGrid/Session IceGrid/UserAccountMapper)
+    IceGrid/Admin IceGrid/AdminTypes IceGrid/Descriptor IceGrid/Exception IceGrid/FileParser IceGrid/PluginFacade
+    IceGrid/Registry IceGrid/Session IceGrid/UserAccountMapper)
 
 function(muster_slice_compile export_name)
   set(target muster_${export_name})
@@ -19,6 +19,9 @@ function(muster_slice_compile export_name)
   set(copies ${out}/ice)
   set(tool ${PROJECT_SOURCE_DIR}/tools/add-amd.awk)
   set(check ${PROJECT_SOURCE_DIR}/tools/check-amd.awk)
+  set(split ${PROJECT_SOURCE_DIR}/tools/split-types.awk)
+  set(part_of_IceGrid/AdminTypes types)
+  set(part_of_IceGrid/Admin interfaces)
   if(arg_ASYNCHRONOUS)
     find_program(AWK_PROGRAM awk REQUIRED)
     set(copy_command ${AWK_PROGRAM} -f ${tool})
@@ -34,12 +37,17 @@ function(muster_slice_compile export_name)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${name}.ice)
       set(from ${CMAKE_CURRENT_SOURCE_DIR}/${name}.ice)
     endif()
+    set(copy ${copy_command} ${from})
+    if(DEFINED part_of_${name})
+      set(from ${ICE_SLICE_DIR}/IceGrid/Admin.ice)
+      set(copy ${AWK_PROGRAM} -v part=${part_of_${name}} -f ${split} ${from} | ${copy_command})
+    endif()
     get_filename_component(folder ${name} DIRECTORY)
     file(MAKE_DIRECTORY ${copies}/${folder} ${out}/${folder})
     add_custom_command(
         OUTPUT ${copies}/${name}.ice
-        COMMAND ${copy_command} ${from} > ${copies}/${name}.ice
-        DEPENDS ${from} ${tool}
+        COMMAND ${copy} > ${copies}/${name}.ice
+        DEPENDS ${from} ${tool} ${split}
         COMMENT "Copying ${name}.ice"
         VERBATIM)
     list(APPEND all_copies ${copies}/${name}.ice)

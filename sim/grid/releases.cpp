@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 #include <fmt/ranges.h>
 
 #include "muster/grid/catalog/descriptor/copies.hpp"

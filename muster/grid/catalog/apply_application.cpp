@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/conflicts.hpp"
 #include "muster/grid/catalog/descriptor/contents.hpp"

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/any_change.test.hpp"
 #include "muster/grid/catalog/apply.hpp"

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/row_codec.hpp"

@@ -1,6 +1,6 @@
 #include "muster/grid/catalog/row_codec.hpp"
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"

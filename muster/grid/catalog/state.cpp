@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/service_codec.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"

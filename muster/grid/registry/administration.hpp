@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/registry/admin_result.hpp"

@@ -1,6 +1,6 @@
 #include "muster/grid/registry/update_policy.hpp"
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 namespace muster::registry {
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 #include <IceGrid/Descriptor.h>
 
 #include "muster/base/codec.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"

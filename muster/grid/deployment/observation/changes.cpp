@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"

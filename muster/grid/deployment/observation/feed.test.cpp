@@ -1,6 +1,6 @@
 #include "muster/grid/deployment/observation/feed.hpp"
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 #include <gtest/gtest.h>
 
 #include "muster/grid/catalog/apply.hpp"

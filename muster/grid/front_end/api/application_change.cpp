@@ -1,6 +1,6 @@
 #include "muster/grid/front_end/api/application_change.hpp"
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include <IceGrid/Admin.h>
+#include <IceGrid/AdminTypes.h>
 
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"
