@@ -153,11 +153,24 @@ class CompilerMessages(unittest.TestCase):
         # In a mount namespace of its own, the machine has none of the three libraries.
         hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/include/tl", "/usr/lib/*/cmake")
         mounts = "".join(f"mount -t tmpfs none {path} && " for pattern in hidden for path in glob.glob(pattern))
-        script = mounts + "cmake -S . -B build -G Ninja"
+        script = mounts + "env -u Boost_ROOT -u CPLUS_INCLUDE_PATH cmake -S . -B build -G Ninja"
         run = subprocess.run([*ONE_USER, "--mount", "sh", "-c", script], cwd=folder,
                              capture_output=True, text=True, check=False)
         self.assertEqual(re.findall("CMake (Error|Warning)", run.stderr), ["Error"], run.stderr)
         self.assertIn("apt install libboost1.81-dev libfmt-dev libexpected-dev\n", run.stderr)
+
+    def test_cmake_names_another_version_of_ice_and_can_still_configure_the_library(self) -> None:
+        for version, header in (("3.6.5", "IceUtil/Config.h"), ("3.8.0", "Ice/Config.h")):
+            folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            for name, text in (("Ice/Ice.h", ""), (header, f'#define ICE_STRING_VERSION "{version}" // "A.B.C"\n')):
+                (folder / "include" / name).parent.mkdir(parents=True, exist_ok=True)
+                (folder / "include" / name).write_text(text)
+            cmake = ["cmake", "-S", SOURCE, "-B", folder / "build", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={folder}"]
+            run = subprocess.run(cmake, capture_output=True, text=True, check=False)
+            self.assertIn(f"The registry needs Ice 3.7 to build, but {folder}/include has Ice {version}.",
+                          " ".join(run.stderr.split()))
+            output = subprocess.check_output([*cmake, "-DMUSTER_REGISTRY=OFF"], text=True)
+            self.assertIn("but not muster::runtime", output)
 
 
 if __name__ == "__main__":

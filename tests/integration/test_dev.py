@@ -225,6 +225,24 @@ class SelectionTest(DevTest):
         self.assertEqual(self.targets("seeds_of_nodes|fuzz.hocon"), ["muster-sim", "replay"])
         self.assertEqual(self.targets("^no such test$"), [])
 
+    def guide_tests(self, guide):
+        return subprocess.run([os.path.join(SOURCES, "tools/test/guide_tests.py"), guide, os.environ["MUSTER_BUILD"],
+                               self.data], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+    def test_each_test_that_the_two_guides_name_exists(self):
+        for guide, target in (("receptionist", "receptionist_test"), ("replication", "muster")):
+            result = self.guide_tests(os.path.join(SOURCES, f"docs/guide/{guide}.md"))
+            self.assertEqual(result.stderr, "")
+            self.assertIn(target, result.stdout.split())
+
+    def test_a_guide_that_names_a_missing_test_or_none_fails(self):
+        guide = pathlib.Path(self.data, "guide.md")
+        for cell in ("`test_dev.test_nothing`", "`test_nothing.test_it`", "`receptionist.no.test`", "later"):
+            guide.write_text(f"| behaviour | test |\n| --- | --- |\n| it works | {cell} |\n", "utf-8")
+            result = self.guide_tests(guide)
+            self.assertEqual((result.returncode, result.stdout), (1, ""))
+            self.assertIn("names no test" if cell == "later" else f"{cell.strip('`')} does not exist", result.stderr)
+
 
 class SmallProjectTest(DevTest):
     """Runs a copy of ./dev outside any git repository, on a project that needs no packages and no compiler."""
@@ -254,7 +272,7 @@ class SmallProjectTest(DevTest):
         self.make_project('add_test(integration.upgrade sh -c "$MUSTER_RELEASED && $MUSTER_RELEASED_0_2")')
         cache = pathlib.Path(self.data, "cache/muster/released")
         # Each run fails at the next release that the cache lacks, because this project has no history.
-        for _ in range(3):
+        for _ in range(4):
             self.assertEqual(self.run_tests("--all").returncode, 1)
             [folder] = [folder for folder in cache.iterdir() if not (folder / "built").exists()]
             (folder / "build/release/bin").mkdir(parents=True)
@@ -296,6 +314,22 @@ class SmallProjectTest(DevTest):
             wait_until(lambda: shown.extend(os.read(screen, 4096)) or re.search(rb"\r +1 of 2 steps, 0:\d\d", shown),
                        "the progress is shown")
         self.assertEqual(process.returncode, 0)
+
+    def test_the_greeter_can_be_tried_while_the_rest_compiles_and_a_pipe_gets_the_progress(self):
+        gate, fast_sleep = pathlib.Path(self.data, "gate"), pathlib.Path(self.data, "sleep")
+        script = self.make_project("add_custom_target(greeter COMMAND touch greeted)\n"
+                                   f"add_custom_target(installable COMMAND flock {gate} true DEPENDS greeter)")
+        fast_sleep.symlink_to(shutil.which("true"))  # so that a minute passes at once
+        lock = self.enterContext(gate.open("wb"))
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        with Program(script, "run", "--port", str(free_ports(32)),
+                     env={**os.environ, "PATH": f"{self.data}:{os.environ['PATH']}"}) as run:
+            wait_until(lambda: re.search(r"(?s)try the README.*\n +1 of 2 steps, 0:\d\d", "\n".join(run.errors)),
+                       "the hint and the progress are printed")
+            self.assertTrue(os.path.exists(os.path.join(self.data, "build/release/greeted")))
+            self.assertTrue(os.path.isdir(os.path.join(self.data, "var")))
+            lock.close()
+            run.wait_end()
 
 
 class HelpTest(unittest.TestCase):

@@ -157,7 +157,8 @@ Four things to try, in another terminal:
        curl -s 'http://127.0.0.1:$((last_port + http_offset))/v1/health/service/HelloGroup?passing'
        $dig HelloGroup.service.consul SRV
        curl -s 127.0.0.1:\$($dig web.service.consul SRV | awk 'NR == 1 { print \$3 }')
-  4. Press Ctrl-C here and start again with the same command: everything is still there.
+  4. Press Ctrl-C here and start again with the same command. Your data is still there; only the two examples are
+     deployed anew.
 
 TXT
 }

@@ -1,10 +1,19 @@
 # Starts, follows and stops the programs of a demonstration. ./dev sources this file.
 
+# The greeter takes a quarter of the first build's time, so it comes first. The README's commands write to var.
+build_programs() { # build_programs [TARGET...]
+  build release greeter
+  mkdir -p var
+  [ -x build/release/bin/muster ] ||
+    report "The greeter is built. While the rest compiles, try the README's section \"The receptionist\" in a second terminal."
+  compile release installable "$@"
+}
+
 # programs [TARGET...]: builds all that cpack and "cmake --install" need, the README's program and these targets, and
 # sets $muster to the path of the program muster. If MUSTER_BIN is set, builds nothing and takes muster from that folder.
 programs() {
   local bin
-  [ -n "${MUSTER_BIN:-}" ] || build release installable greeter "$@"
+  [ -n "${MUSTER_BIN:-}" ] || build_programs "$@"
   bin=$(readlink -m "${MUSTER_BIN:-build/release/bin}")
   muster=$bin/muster
   [ -x "$muster" ] || die "there is no program muster in the folder $bin, which MUSTER_BIN names"

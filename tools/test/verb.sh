@@ -3,10 +3,13 @@
 help_test() {
   cat <<'TXT'
 ./dev test [--all] [--peers] [--filter REGEX] [GROUP...] [PRESET...] [--full] [--no-skips] [--as-user]
+./dev test receptionist|replication [--no-skips]
 
 Installs what is missing, builds the preset release, runs its tests, and prints one summary. Tests that need root's
 privileges run in a user namespace. If the machine forbids that, the summary names each test that was left out.
 
+  receptionist     builds and runs only the tests that docs/guide/receptionist.md names. They need neither Ice nor the grid
+  replication      likewise for docs/guide/replication.md
   GROUP            runs only these groups of long tests, which are otherwise left out:
                      seeds         some hundred more seeds of each simulation, and the tests that plant defects in them
                      upgrades      users' programs of earlier releases, and this build beside the released muster. That
@@ -57,9 +60,14 @@ build_tests() {
 
 verb_test() {
   local presets=() groups=() filter='' all='' peers='' added='' full='' no_skips='' as_user='' preset group selection=()
+  if [[ $* =~ ^(receptionist|replication)( --no-skips)?$ ]]; then
+    test_guide "$@"
+    return
+  fi
   while [ $# -gt 0 ]; do
     case $1 in
       release | debug | dev | asan | tsan | library) presets+=("$1"); shift ;;
+      receptionist | replication) usage_error "$1 comes first, and only --no-skips may follow it" ;;
       --all) all=yes; shift ;;
       --peers) peers=yes; shift ;;
       --added) added=yes; shift ;;
@@ -117,6 +125,7 @@ verb_test() {
   ! grep -qE "${tests_of[packages]}" <<<"$selected" || setup package package-test
   ! grep -qE "$tests_with_released" <<<"$selected" || need_released_programs
   step "Testing ${presets[*]}${as_user:+ as an ordinary user}"
+  show_own_boost_to_compilers
   export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
   export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
   export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1}

@@ -1,0 +1,79 @@
+"""`./dev setup` with the real apt, on an archive and a list of installed packages that the test makes up."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from support.grid import PATIENCE_S
+
+SOURCES = pathlib.Path(__file__).resolve().parents[2]
+
+
+def control(name, relations=""):
+    return f"Package: {name}\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: none\n{relations}"
+
+
+class SetupTest(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-setup-")))
+        shutil.copy(SOURCES / "dev", self.root)
+        shutil.copytree(SOURCES / "tools", self.root / "tools")
+        for folder in ("archive", "var/lib/apt/lists/partial", "var/cache/apt/archives/partial"):
+            (self.root / folder).mkdir(parents=True)
+        self.write("etc/apt/sources.list", f"deb [trusted=yes] copy:{self.root}/archive ./\n")
+        self.write("apt.conf", f'Dir "{self.root}"; Dir::State::status "{self.root}/dpkg/status";\n')
+        # An installation only prints what it would do, so it needs no root.
+        self.write("bin/apt-get", '#!/bin/sh\ncase " $* " in *" install -y "*) set -- --simulate "$@" ;; esac\n'
+                                  f'exec {shutil.which("apt-get")} "$@"\n').chmod(0o755)
+        self.write("bin/sudo", '#!/bin/sh\nexec "$@"\n').chmod(0o755)
+        self.environment = {**os.environ, "APT_CONFIG": f"{self.root}/apt.conf", "DPKG_ADMINDIR": f"{self.root}/dpkg",
+                            "PATH": f"{self.root}/bin:{os.environ['PATH']}"}
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, "utf-8")
+        return path
+
+    def shell(self, line, check=True):
+        return subprocess.run(line, shell=True, cwd=self.root, env=self.environment, capture_output=True, text=True,
+                              timeout=PATIENCE_S, check=check)
+
+    def offer(self, name, relations=""):
+        self.write(f"{name}/DEBIAN/control", control(name, relations)).parent.chmod(0o755)
+        self.write(f"{name}/usr/lib/{name}.txt", "")
+        self.shell(f"dpkg-deb --root-owner-group --build {name} archive")
+
+    def set_up(self, wanted, installed):
+        self.write("tools/packages.txt", f"[build]\n{wanted}\n")
+        self.write("dpkg/status", control(installed, "Status: install ok installed\n"))
+        self.shell("cd archive && dpkg-scanpackages . >Packages && apt-get update")
+        return self.shell("./dev setup build", check=False)
+
+    def actions(self):
+        return self.shell("grep -oE '^(Inst|Remv) [^ ]+' build/log/setup.log", check=False).stdout.splitlines()
+
+    def test_the_users_boost_is_not_removed_and_ours_is_unpacked_instead(self):
+        self.offer("libboost1.81-dev", "Conflicts: libboost1.74-dev\n")
+        self.offer("libboost-json1.81.0")
+        self.offer("libboost-json1.81-dev", "Depends: libboost1.81-dev, libboost-json1.81.0\n")
+        result = self.set_up("libboost-json1.81-dev", installed="libboost1.74-dev")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("would remove libboost1.74-dev", result.stderr)
+        self.assertEqual(self.actions(), ["Inst libboost-json1.81.0"])
+        self.assertCountEqual(os.listdir(self.root / "build/boost/usr/lib"),
+                              ["libboost1.81-dev.txt", "libboost-json1.81-dev.txt"])
+        self.assertEqual(self.shell("./dev setup build").stderr, "All packages are installed for: build\n")
+
+    def test_any_other_conflict_is_named_and_nothing_is_installed(self):
+        self.offer("libcurl4-openssl-dev", "Conflicts: libcurl4-gnutls-dev\n")
+        result = self.set_up("libcurl4-openssl-dev", installed="libcurl4-gnutls-dev")
+        self.assertEqual((result.returncode, self.actions()), (1, []))
+        self.assertRegex(result.stderr, "remove libcurl4-gnutls-dev, .* apt-get install .* libcurl4-openssl-dev\n")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,148 @@
+# "./dev setup": installs and unpacks what the other verbs need. ./dev sources this file.
+
+help_setup() {
+  cat <<'TXT'
+./dev setup [GROUP...]
+
+Installs the missing packages of tools/packages.txt with apt. That file names the groups; the default is all but
+package-test, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it with the
+groups that they need.
+
+It never removes a package. If another version of Boost is in the way, it unpacks Boost in build/boost instead. For any
+other conflict it names the packages and stops.
+TXT
+}
+
+# packages_of GROUP...: one line for each package, its alternatives separated by a space.
+packages_of() {
+  awk -v groups=" $* " '
+    BEGIN { sub(/ build /, " library build ", groups) }
+    { sub(/#.*/, ""); gsub(/[ \t|]+/, " "); sub(/^ /, ""); sub(/ $/, "") }
+    /^\[.*\]$/ { group = substr($0, 2, length($0) - 2); next }
+    NF && index(groups, " " group " ") && !seen[$0]++' tools/packages.txt
+}
+
+is_installed() { [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]; }
+is_present() { is_installed "$1" || is_in_own_boost "$1"; }
+
+as_root() {
+  if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
+}
+need_root() {
+  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null ||
+    die "packages are missing, and you are neither root nor have sudo. As root, run: apt-get install --no-install-recommends ${missing[*]}"
+}
+
+apt() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 "$@"; }
+has_package_lists() { [ -n "$(find /var/lib/apt/lists -name '*Packages*' -print -quit 2>/dev/null)" ]; }
+is_available() { [ -n "$(apt-cache show --no-all-versions "$1" 2>/dev/null)" ]; }
+
+missing=()
+find_missing() { # find_missing GROUP...
+  local names name found
+  missing=()
+  while read -r -a names; do
+    found=''
+    for name in "${names[@]}"; do is_present "$name" && found=yes && break; done
+    [ -z "$found" ] || continue
+    # Asking apt may take seconds, so ask only where there is a choice.
+    [ ${#names[@]} -eq 1 ] || for name in "${names[@]}"; do is_available "$name" && found=$name && break; done
+    missing+=("${found:-${names[0]}}")
+  done < <(packages_of "$@")
+}
+
+# planned Inst|Remv: the packages that apt would install, or remove, to install the missing ones.
+planned() {
+  LC_ALL=C apt-get install --simulate --no-install-recommends "${missing[@]}" 2>/dev/null |
+    awk -v action="$1" '$1 == action { print $2 }' || true
+}
+
+fetch_package_lists() {
+  need_root
+  run_logged "Fetching the lists of packages" build/log/apt-update.log apt update
+}
+
+# with_current_lists TITLE LOG COMMAND...: outdated lists may name files that the archive no longer has, so this repeats
+# a failed command with new lists.
+with_current_lists() {
+  (shown_lines=0 run_logged "$@") || { fetch_package_lists && run_logged "$@"; }
+}
+
+install_missing() { # install_missing GROUP...
+  local conflicts boost_headers=()
+  find_missing "$@"
+  [ ${#missing[@]} -gt 0 ] || return 0
+  if ! has_package_lists; then
+    fetch_package_lists
+    find_missing "$@" # the lists show which alternative is available
+  fi
+  conflicts=$(planned Remv | xargs)
+  if [[ $conflicts == *libboost* ]]; then
+    report "dev: Muster's Boost is unpacked in $own_boost, because installing it would remove $conflicts"
+    set_boost_headers_aside
+    conflicts=$(planned Remv | xargs)
+  fi
+  [ -z "$conflicts" ] ||
+    die "apt would have to remove $conflicts, so nothing was installed. If you agree to that, run as root: apt-get install --no-install-recommends ${missing[*]}"
+  if [ ${#missing[@]} -gt 0 ]; then
+    need_root
+    with_current_lists "Installing ${#missing[@]} packages: ${missing[*]}" build/log/setup.log \
+      apt install -y --no-remove --no-install-recommends "${missing[@]}"
+  fi
+  [ ${#boost_headers[@]} -eq 0 ] || unpack_boost "${boost_headers[@]}"
+}
+
+setup() { # setup GROUP...
+  if ! command -v apt-get >/dev/null; then
+    report "dev: this machine has no apt; install the packages of tools/packages.txt with its package manager"
+    return
+  fi
+  install_missing "$@"
+  show_own_boost_to_cmake
+}
+
+verb_setup() {
+  local known groups=("$@") group
+  known=$(sed -n 's/^\[\(.*\)\].*/\1/p' tools/packages.txt | xargs)
+  for group in "$@"; do
+    [[ " $known " == *" $group "* ]] || usage_error "there is no group \"$group\"; the groups are $known"
+  done
+  [ $# -gt 0 ] || read -r -a groups <<<"${known% package-test *}"
+  setup "${groups[@]}"
+  report "All packages are installed for: ${groups[*]}"
+}
+
+# need_unpacked PROGRAM PACKAGE [PATTERN]: installing the package would start a server, so this unpacks its programs, or
+# the files that match. All go to usr/bin, so that PATH needs one folder. Later releases of Debian have promtool in a
+# package of its own.
+need_unpacked() {
+  local folder=build/unpacked package=$2
+  PATH+=:$PWD/$folder/usr/bin
+  ! command -v "$1" >/dev/null || return 0
+  has_package_lists || fetch_package_lists
+  [[ $1 != promtool ]] || ! is_available promtool || package=promtool
+  mkdir -p $folder
+  run_logged "Fetching $1" build/log/unpack.log env -C $folder apt-get -o Acquire::Retries=3 download "$package"
+  dpkg-deb --fsys-tarfile "$folder/$package"_*.deb |
+    tar -x -C $folder --transform 's|.*/|usr/bin/|S' --wildcards --no-wildcards-match-slash --no-anchored \
+      "${3:-./usr/*bin/?*}"
+}
+
+# Sets MUSTER_PEERS to a folder with the programs that Debian lacks, unless the variable is already set.
+need_peers() {
+  [ -z "${MUSTER_PEERS:-}" ] || return 0
+  export MUSTER_PEERS=$PWD/build/peers/bin
+  [ ! -x "$MUSTER_PEERS/kube-apiserver" ] || return 0
+  command -v micromamba >/dev/null ||
+    die "install micromamba, or set MUSTER_PEERS to a folder with consul 1.7.3, traefik, prometheus, kube-apiserver and kubectl"
+  run_logged "Installing the peers from conda-forge" build/log/peers.log \
+    micromamba create -y -p "$PWD/build/peers" -c conda-forge consul=1.7.3 traefik prometheus kubernetes-{server,client}
+}
+
+need_newest_toolchain() {
+  [ ! -x build/newest/bin/g++ ] || return 0
+  command -v micromamba >/dev/null || die "the preset library needs micromamba"
+  run_logged "Installing the newest compiler and libraries from conda-forge" build/log/newest.log \
+    micromamba create -y -p "$PWD/build/newest" -c conda-forge \
+    gxx fmt libboost-devel cpp-expected openssl gtest gmock rapidcheck
+}
