@@ -30,7 +30,7 @@ void wait_until(const std::function<bool()>& holds, int line = __builtin_LINE())
   const auto deadline = std::chrono::steady_clock::now() + patience;
   while (!holds()) {
     expect(std::chrono::steady_clock::now() < deadline, line);
-    std::this_thread::sleep_for(10ms);
+    std::this_thread::sleep_for(10ms);  // tidy: allow, because it polls a condition
   }
 }
 
