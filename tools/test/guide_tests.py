@@ -38,7 +38,7 @@ def named_tests(guide: Path) -> list[str]:
 def find_googletest(name: str, build: Path) -> Test | None:
     """cmake/testing.cmake describes test-targets.tsv."""
     label, _, suite_and_test = name.partition(".")
-    suite, _, test = map(re.escape, suite_and_test.partition("."))
+    suite, _, test = (re.escape(part) for part in suite_and_test.partition("."))
     definition = re.compile(rf"^(TEST|TEST_F|RC_GTEST\w*_PROP)\(\s*{suite},\s*{test}\s*[,)]", re.MULTILINE)
     for line in (build / "test-targets.tsv").read_text("utf-8").splitlines():
         prefix, target, sources = line.split("\t")
