@@ -1,5 +1,6 @@
 """Moves of grids that use discovery, a collocated registry or certificates that are trusted by name."""
 
+import re
 import time
 import unittest
 from pathlib import Path
@@ -8,9 +9,11 @@ import test_move
 from support.certificates import Authority
 from support.descriptors import server
 from support.grid import wait_until
+from support.ice_client import IceGrid
 from support.move import LOCATOR_PROPERTY, Callers
 from support.node_test import State
 from support.ports import free_port
+from test_glacier2 import CLIENT_SESSIONS, Router
 
 TRUST_PROPERTY = "IceSSL.TrustOnly.Server.IceGrid.Registry.Server"
 
@@ -151,6 +154,25 @@ class AccidentTest(SetUpTest):
         self.stock.stop()
         self.stock.start()
         wait_until(lambda: "'node2'; " not in self.grid.status(), "nothing hinders the move")
+
+    def test_logins_through_a_router_at_a_stock_slave_do_not_fail_until_step_4(self):
+        grid = self.grid
+        grid.properties |= CLIENT_SESSIONS
+        self.start_icegrid(has_slave=True)
+        at_slave = {"Ice.Default.Locator": grid.locator_of(grid.stock_slave)}
+        router = self.enterContext(Router(grid, "SessionManager", **at_slave))
+
+        def log_in():
+            with router.session(IceGrid.SessionPrx) as session:
+                session.setAllocationTimeout(1)
+        log_in()
+        warnings = grid.import_data()
+        grid.follow_advice(warnings)
+        grid.give_stock_master_another_port()
+        grid.start_master(**dict(re.findall(r"in step 3, give Muster's master (\S+)=(.*)", warnings)))
+        log_in()
+        grid.replace_slave()
+        log_in()
 
     def test_a_master_that_is_started_before_step_2_takes_the_port_at_once(self):
         self.start_icegrid()

@@ -30,16 +30,26 @@ result<configurations> load_stock_files(const std::vector<std::string>& files) {
   return out;
 }
 
-/// Empty unless all replicas together have one such port.
-std::string registration_port_of(const ice::admin_client& client) {
+/// Empty unless the proxy has exactly one.
+std::string only_port_of(const Ice::ObjectPrx& proxy) {
   std::set<int> ports;
-  for (const auto& endpoint :
-       client.proxy()->ice_getCommunicator()->getDefaultLocator()->getRegistry()->ice_getEndpoints()) {
+  for (const auto& endpoint : proxy.ice_getEndpoints()) {
     for (auto layer = endpoint->getInfo(); layer; layer = layer->underlying) {
       if (const auto tcp = std::dynamic_pointer_cast<Ice::TCPEndpointInfo>(layer)) ports.insert(tcp->port);
     }
   }
   return ports.size() == 1 ? std::to_string(*ports.begin()) : "";
+}
+
+/// See `ice::find_obstacles`.
+config::property_map stock_ports_of(const ice::admin_client& client) {
+  const auto locator = client.proxy()->ice_getCommunicator()->getDefaultLocator();
+  config::property_map out{{"Server", only_port_of(*locator->getRegistry())}};
+  for (const auto& manager : client.proxy()->getObjectInfosByType("::Glacier2::SessionManager")) {
+    const auto id = manager.proxy->ice_getIdentity();
+    if (id.category == locator->ice_getIdentity().category) out[id.name] = only_port_of(*manager.proxy);
+  }
+  return out;
 }
 
 /// Adds the registries that have no file to `known`.
@@ -58,9 +68,9 @@ result<void> look_for_obstacles(const ice::admin_client& client, configurations&
                       name));
     }
   }
-  const auto port = registration_port_of(client);
+  const auto ports = stock_ports_of(client);
   for (const auto& [name, properties] : known) {
-    for (const auto& obstacle : ice::find_obstacles(properties, port))
+    for (const auto& obstacle : ice::find_obstacles(properties, ports))
       out.push_back("for a move: " + printable(obstacle));
   }
   return {};

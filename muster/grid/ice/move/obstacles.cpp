@@ -14,19 +14,36 @@ bool is_switched_on(const config::property_map& properties, std::string_view nam
   return config::parse_integer(config::value_of(properties, name)).value_or(by_default ? 1 : 0) > 0;
 }
 
-void check_server_port(const config::property_map& properties, const std::string& port, std::vector<std::string>& out) {
-  constexpr std::string_view name = "IceGrid.Registry.Server.Endpoints";
+/// What to set so that an adapter keeps the port that it has now. Empty if it is fixed already.
+std::string line_for_fixed_port(const config::property_map& properties, std::string_view adapter,
+                                const config::property_map& ports) {
+  const auto name = fmt::format("IceGrid.Registry.{}.Endpoints", adapter);
   const auto text = config::value_of(properties, name);
   const auto endpoints = config::parse_endpoints(text);
   const auto is_fixed = [](const config::endpoint_text& one) { return !one.port.empty() && one.port != "0"; };
-  if (!endpoints || std::ranges::all_of(*endpoints, is_fixed)) return;
+  if (!endpoints || std::ranges::all_of(*endpoints, is_fixed)) return {};
+  const auto port = config::value_of(ports, adapter);
   const bool is_simple = endpoints->size() == 1 && endpoints->front().port.empty();
   const auto line = is_simple ? fmt::format("{}={} -p {}", name, trim(text, " \t"), port.empty() ? "PORT" : port)
                               : fmt::format("-p PORT in each endpoint of {}", name);
-  out.push_back(fmt::format(
-      "running servers remember the port at which the master takes registrations, and it is not fixed; in step 2, set "
-      "{}{}",
-      line, is_simple && !port.empty() ? "" : ", with the port that it has now (ss -ltnp)"));
+  return line + (is_simple && !port.empty() ? "" : ", with the port that it has now (ss -ltnp)");
+}
+
+void check_remembered_ports(const config::property_map& properties, const config::property_map& ports,
+                            std::vector<std::string>& out) {
+  if (const auto line = line_for_fixed_port(properties, "Server", ports); !line.empty()) {
+    out.push_back(
+        "running servers remember the port at which the master takes registrations, and it is not fixed; in step 2, "
+        "set " +
+        line);
+  }
+  for (const auto* manager : {"SessionManager", "AdminSessionManager"}) {
+    if (const auto line = line_for_fixed_port(properties, manager, ports); !line.empty()) {
+      out.push_back(
+          "stock slaves keep sending Glacier2's logins to a port that is not fixed; in step 3, give Muster's master " +
+          line);
+    }
+  }
 }
 
 /// Muster's replicas call the stock master with the certificates of the replicas that they replace.
@@ -88,7 +105,7 @@ bool disables_on_failure(const admin_client& client, const std::string& node) {
   }
 }
 
-std::vector<std::string> find_obstacles(const config::property_map& properties, const std::string& server_port) {
+std::vector<std::string> find_obstacles(const config::property_map& properties, const config::property_map& ports) {
   std::vector<std::string> out;
   const auto name = stock_replica_name(properties);
   const auto node = collocated_node_of(properties);
@@ -112,7 +129,7 @@ std::vector<std::string> find_obstacles(const config::property_map& properties, 
                               line.ends_with('=') ? "Glacier2's routers" : "nodes and clients with IceLocatorDiscovery",
                               line));
   }
-  check_server_port(properties, server_port, out);
+  check_remembered_ports(properties, ports, out);
   check_trust(properties, out);
   return out;
 }

@@ -22,9 +22,9 @@ namespace muster::ice {
 /// Whether this stock node disables any server that fails. False if it does not show its properties.
 [[nodiscard]] bool disables_on_failure(const admin_client& client, const std::string& node);
 
-/// One sentence for each obstacle, with the line to change. `server_port` is where the master takes registrations now,
-/// or empty if that is unknown.
+/// One sentence for each obstacle, with the line to change. `ports` has those on which the master's adapters `Server`,
+/// `SessionManager` and `AdminSessionManager` listen now, as far as they are known.
 [[nodiscard]] std::vector<std::string> find_obstacles(const config::property_map& properties,
-                                                      const std::string& server_port);
+                                                      const config::property_map& ports);
 
 }  // namespace muster::ice
