@@ -24,6 +24,7 @@
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/replication/store/undecided_tails.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
@@ -45,7 +46,7 @@ void await_stop_step(const std::function<void(std::function<void()>)>& begin, ev
 }
 
 os::health to_health(const registry::published_state& state, bool is_open, const std::string& replica) {
-  return {.is_serving = state.is_serving && is_open && !state.is_stuck,
+  return {.is_serving = state.is_serving && is_open && !state.is_stuck(),
           .replica = replica,
           .role = std::string{replication::to_string(state.role)},
           .phase = std::string{replication::to_string(state.phase)},
@@ -165,7 +166,14 @@ void replica_setup::close_communicator() {
 
 result<std::string> replica_storage::save(const replication::save_tail& tail) {
   const auto file = directory.path() / tail.suggested_name;
+  if (const auto marked = tail.needs_decision ? os::mark_undecided(file) : result<void>{}; !marked) {
+    return fail(marked.error());
+  }
   return os::save_file(file, tail.content).map([&] { return file.string(); });
+}
+
+result<std::vector<std::string>> replica_storage::find_undecided() {
+  return os::find_undecided_tails(directory.path());
 }
 
 // --- The core ---
@@ -304,7 +312,8 @@ result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
     return std::shared_ptr<const services::view>{state, &state->services};
   };
   dns_door_.emplace(settings_.services,
-                    dns::dns_door::ports{view_for, std::bind_front(&registry::service::start_service, service_.get())});
+                    dns::dns_door::ports{view_for, std::bind_front(&registry::service::start_service, service_.get()),
+                                         [this] { return service_->current()->is_outdated; }});
   return dns_door_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
 }
 

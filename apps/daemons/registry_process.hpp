@@ -79,6 +79,7 @@ struct replica_storage final : registry::diverged_tail_files {
 
   /// A replica drops the tail of its replication log if the master lacks those changes. This saves it as a file.
   result<std::string> save(const replication::save_tail& tail) override;
+  result<std::vector<std::string>> find_undecided() override;
 
   os::data_directory directory;
   std::unique_ptr<os::lmdb_store> store;

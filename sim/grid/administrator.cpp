@@ -80,6 +80,8 @@ void administrator::drain(machine& server, node_index node, bool is_drained) {
   const auto note_answer = [=, this, &unanswered](const registry::admin_result<void>& outcome) {
     if (!outcome) return;
     unanswered.erase(command);
+    // The answers do not tell in which order the node has got two commands that were under way together.
+    if (unanswered.upper_bound(command) != unanswered.end()) ++ledger_.drain_commands.at(node);
     // An earlier command at another replica may still reach the node.
     std::erase_if(unanswered, [&](const auto& sent) { return run_.now() - sent.second > seconds{30}; });
     if (unanswered.empty() && command == ledger_.drain_commands.at(node)) ledger_.is_drained.at(node) = is_drained;
@@ -93,17 +95,19 @@ void administrator::promote(machine& successor, bool force, const std::function<
   auto& busy_until = promotion_ends_.at(successor.index());
   if (run_.now() < busy_until) return done("its last promotion has not ended");
   // The command goes to the master if the successor has one.
-  const auto master = std::ranges::find(grid_.servers(), successor.state()->master_name, &machine::name);
-  const bool is_handover = master != grid_.servers().end() && serves(**master);
-  if (is_handover && (force || *master == &successor)) return done("there is a master");
+  auto* master = grid_.master_of(*successor.state());
+  const bool is_handover = master != nullptr && serves(*master);
+  if (is_handover && (force || master == &successor)) return done("there is a master");
   run_.say(successor.name(), "** is promoted{}", force ? " with --force" : "");
   auto& how = ledger_.mandates.at(successor.index());
   if (!is_handover) how = force ? mandate::force : mandate::promotion;
-  if (is_handover && !reigns(**master, grid_)) how = mandate::restart;
+  if (is_handover && !reigns(*master, grid_)) how = mandate::restart;
+  ledger_.last_version_at_promotion = ledger_.last_version;
   busy_until = run_.now() + seconds{30};
-  auto& asked = is_handover ? **master : successor;
+  auto& asked = is_handover ? *master : successor;
   asked.replica()->administration().promote_replica(
-      operator_on_duty, successor.name(), force, [this, done, &successor, &busy_until, &how](const auto& outcome) {
+      operator_on_duty, successor.replica_name, force,
+      [this, done, &successor, &busy_until, &how](const auto& outcome) {
         busy_until = {};
         if (!outcome && has_no_effect(outcome.error().cause, run_.has_arbiter)) how = mandate::none;
         run_.say(successor.name(), "** promotion: {}", outcome ? "done" : refusal_of(outcome));
@@ -129,6 +133,11 @@ void administrator::forget(machine& master, const machine& retired) {
       if (is_heard_by_all()) ledger_.forgotten.insert(name);
     });
   });
+}
+
+void administrator::forget_name(machine& master, const std::string& name) {
+  run_.say(master.name(), "** forgets the name {}", name);
+  master.replica()->administration().forget_replica(operator_on_duty, name, [](const auto&) {});
 }
 
 void administrator::revoke(machine& server, const std::string& name, std::optional<std::int64_t> until_ms) {
@@ -208,16 +217,30 @@ void administrator::promote_by_restart(machine& slave) {
     // A role that the replica was given lasts only as long as its name.
     auto meta = meta_of(slave.disk.database);
     if (meta.last_role != replication::role::slave || meta.lost) return slave.start();
+    ledger_.mandates.at(slave.index()) = mandate::restart;
+    if (run_.is_plain) {
+      slave.replica_name = config::master_replica_name;
+      return slave.start();
+    }
     meta.appointed.reset();
     slave.disk.database.content.meta = encode(meta);
-    ledger_.mandates.at(slave.index()) = mandate::restart;
     slave.start({.takes_role = true});
   });
   await([&slave] { return serves(slave) || !slave.failure().empty(); }, seconds{15});
-  then([&slave] { slave.start(); });
+  then([&slave] {
+    if (!slave.failure().empty() && !slave.has_daemon()) slave.replica_name = slave.name();
+    slave.start();
+  });
+}
+
+void administrator::restart_under_own_name(machine& server) {
+  stop(server);
+  then([&server] { server.replica_name = server.name(); });
+  restart(server);
 }
 
 void administrator::restart_with_force(machine& server) {
+  if (run_.has_arbiter) return restart(server);  // The option is refused, but each start begins a higher term.
   stop(server);
   then([this, &server] {
     ledger_.mandates.at(server.index()) = mandate::force;
@@ -240,6 +263,15 @@ void administrator::copy_from(const std::string& source, machine& slave) {
   });
   await([&slave] { return serves(slave) || !slave.failure().empty(); }, seconds{20});
   then([&slave] { slave.start(); });
+}
+
+void administrator::copy_master(machine& slave) {
+  // `Master` stands for whichever replica has the role, but no replica copies from its own name.
+  const std::string role{config::master_replica_name};
+  if (slave.replica_name != role) return copy_from(role, slave);
+  if (const auto* master = find_master(); master != nullptr && master->replica_name != role) {
+    copy_from(master->replica_name, slave);
+  }
 }
 
 void administrator::copy_to_slaves(const machine& master) {

@@ -32,6 +32,8 @@ class administrator {
   /// `done` gets the refusal, or an empty text.
   void promote(machine& successor, bool force, const std::function<void(const std::string&)>& done);
   void forget(machine& master, const machine& retired);
+  /// For the former name of a replica.
+  void forget_name(machine& master, const std::string& name);
   void revoke(machine& server, const std::string& name, std::optional<std::int64_t> until_ms = {});
   /// Also exports the data.
   void back_up(const machine& server);
@@ -42,9 +44,11 @@ class administrator {
   void restart(machine& one, const start_options& once = {});
   /// As in IceGrid, by a restart under the name `Master`.
   void promote_by_restart(machine& slave);
+  /// Takes the name `Master` from a replica.
+  void restart_under_own_name(machine& server);
   void restart_with_force(machine& server);
   void copy_from(const std::string& source, machine& slave);
-  void copy_master(machine& slave) { copy_from("Master", slave); }
+  void copy_master(machine& slave);
   /// Goes back to a backup, on this machine.
   void restore(machine& server);
   void import(machine& master, bool into_new_directory);

@@ -36,7 +36,13 @@ agent_process::agent_process(const surroundings& around, grid::host& programs,
   agent_.emplace(
       muster::agents::agent::options{.host = {.name = name, .address = name, .role = role}, .seed = run.random()},
       muster::agents::stored_services{}, run.wall_clock_ms(), strand_.now());
-  if (found.grid && files.knowledge) agent_->restore(*files.knowledge, run.wall_clock_ms(), strand_.now());
+  if (found.grid && files.knowledge) {
+    agent_->restore(*files.knowledge, run.wall_clock_ms(), strand_.now());
+    const auto is_other = [&](const auto& stamp) {
+      return stamp.name != name && stamp.hearing == muster::agents::hearing::heard;
+    };
+    knew_others_at_start_ = std::ranges::count_if(files.knowledge->content.stamps, is_other) >= 2;
+  }
   machine_state_.is_drained = files.is_drained;
 
   node_.emplace(grid_node::options{.facts = {.name = name, .data_directory = "/data"},
@@ -46,7 +52,7 @@ agent_process::agent_process(const surroundings& around, grid::host& programs,
                                    .is_agent = true,
                                    .grid = std::move(found.grid),
                                    .locator_addresses = std::move(configured),
-                                   .starts_without_replica = true,
+                                   .starts_without_replica = !run.is_plain,
                                    .stored_plans = std::move(found.plans),
                                    .revoked = run.has_roles ? std::optional{revoked_} : std::nullopt},
                 host_.scan(), run.random, strand_.now());

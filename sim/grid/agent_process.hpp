@@ -30,6 +30,8 @@ class agent_process {
 
   /// What the agent answers from.
   [[nodiscard]] const muster::agents::knowledge& knowledge() const noexcept { return *knowledge_; }
+  /// Its disk had the names of two other machines that were alive.
+  [[nodiscard]] bool knew_others_at_start() const noexcept { return knew_others_at_start_; }
 
  private:
   using job = std::variant<grid_node::host_action, grid_node::adoption_record>;
@@ -59,6 +61,7 @@ class agent_process {
   std::map<node_protocol::link_id, network::socket_pointer> sockets_;
   std::map<node_index, grid_node::found_by> locators_;
   trust::revocations revoked_{trust::decode_revocations(around_.disk.node.revocations)};
+  bool knew_others_at_start_{false};
   disk_probe probe_;
   strand strand_{around_.run, around_.booted_at};
 };

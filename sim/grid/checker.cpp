@@ -19,9 +19,13 @@ bool is_broken(const machine& one) {
   return one.disk.state == disk_state::failing || one.disk.state == disk_state::hanging;
 }
 
-const machine* find_machine(const site& grid, const std::string& name) {
-  const auto found = std::ranges::find(grid.agents(), name, &machine::name);
-  return found != grid.agents().end() ? *found : nullptr;
+bool is_listed(const services::view& view, const std::string& id) {
+  return std::ranges::any_of(view.sorted(), [&](const services::service* service) {
+    for (const auto& one : service->instances) {
+      if (one.value.id() == id && one.value.verdict.status == catalog::health::passing) return true;
+    }
+    return false;
+  });
 }
 
 }  // namespace
@@ -42,7 +46,7 @@ void checker::on_started(const machine& where, const std::string& id, version nu
   }
   auto& entry = known->second;
   entry.has_run = true;
-  if (entry.promise == promise::full && entry.is_delivered && number != entry.wanted) {
+  if (entry.promise != promise::none && entry.is_delivered && number != entry.wanted) {
     run_.report_violation("{} goes back to version {} of {}", where.name(), number, id);
   }
 }
@@ -66,15 +70,27 @@ void checker::on_published(machine& where) {
   auto& stored = where.disk.database;
   if (!before || !before->is_serving || before->serial != state->serial || before->term != state->term) {
     stored.programs = versions_in(state->view.state);
+    // A forced term counts once it is stored, even if its master then fails.
+    const bool is_forced = ledger_.mandates.at(where.index()) == mandate::force && stored.term != state->term;
+    if (is_forced) ledger_.give_up_all_but(stored.programs);
     stored.term = state->term;
   }
-  const auto* master = find_machine(grid_, state->master_name);
+  const auto* master = grid_.master_of(*state);
   if (state->phase == replication::phase::active && master != nullptr && master->disk.database.term == state->term) {
     stored.provenance = master->disk.database.provenance;
     stored.last_force = master->disk.database.last_force;
   }
+  // A node "follows the copy only when all its other replicas do".
+  const auto& copy = grid_.machines[spare].disk.database;
+  const auto follows_copy = [&](const machine* server) {
+    return server->replica_name == grid_.machines[spare].replica_name || server->disk.database.term == copy.term;
+  };
+  if (copy.term.is_begun_by_copy() && std::ranges::all_of(grid_.servers(), follows_copy)) {
+    ledger_.give_up_all_but(copy.programs);
+  }
   if (state->accepts_changes && (!before || !before->accepts_changes || before->term != state->term)) {
     check_new_master(where);
+    if (stored.provenance == provenance::grid) ledger_.served_terms.push_back(state->term);
   }
 }
 
@@ -82,13 +98,14 @@ void checker::check_new_master(const machine& master) {
   auto how = std::exchange(ledger_.mandates.at(master.index()), mandate::none);
   const auto& stored = master.disk.database;
   if (how == mandate::force) {
+    // "`--force` gives them up, and the nodes then stop what the new master lacks."
     auto& forced = grid_.machines[master.index()].disk.database;
     forced.provenance = provenance::grid;
     forced.last_force = run_.now();
     return ledger_.give_up_all_but(stored.programs);
   }
   if (how == mandate::none && !reigns(master, grid_)) {
-    // Nodes cannot tell a promoted master that returns from one that has just been promoted.
+    // "A master that reaches no replica serves." Nodes cannot tell a promoted one that returns from a new one.
     if (stored.term.origin() != replication::term_origin::promotion) return;
     how = mandate::restart;
   }
@@ -97,26 +114,24 @@ void checker::check_new_master(const machine& master) {
     if (how == mandate::none) {
       return run_.report_violation("master {} has lost the acknowledged change of {}", master.name(), id);
     }
-    const bool can_ask = how == mandate::promotion && known.database == meta_of(stored).history.database;
+    const bool can_ask = how == mandate::promotion && known.wanted <= ledger_.last_version_at_promotion &&
+                         known.database == meta_of(stored).history.database;
     if (const auto witness = can_ask ? find_witness(master, id) : ""; !witness.empty()) {
       return run_.report_violation("{} is promoted without the change of {}, of which {} knows", master.name(), id,
                                    witness);
     }
+    // The nodes "keep the programs that it lacks", but "a removal that the new master lacks is lost".
     known.promise = promise::keeps_running;
     if (known.wanted == 0 || !known.is_delivered) known.give_up();
   }
 }
 
 std::string checker::find_witness(const machine& master, const std::string& id) const {
-  // Nodes need some time to find a replica that has just started.
-  if (run_.now() - master.launched_at() < boot_time) return {};
   const auto& known = ledger_.programs.at(id);
   for (const auto* one : grid_.agents()) {
-    const bool answers = one->has_daemon() && grid_.net.reaches(one->index(), master.index()) && !is_broken(*one) &&
-                         is_linked_for_.at(one->index()).at(master.index()) >= reconnection_time &&
-                         run_.now() - one->launched_at() >= boot_time;
-    // A node that refuses this replica cannot be asked, and does not follow it afterwards either.
-    if (!answers || master.state()->nodes.complaints.get(one->name()) != nullptr) continue;
+    // "`muster replicas promote` is refused if a replica or a node that answers knows of such changes." A node that
+    // refuses this replica does not answer it.
+    if (!is_in_contact(*one, master) || master.state()->nodes.complaints.get(one->name()) != nullptr) continue;
     if (one->index() == known.machine && known.is_delivered) return "node " + one->name();
     const auto& stored = one->disk.database;
     if (known.wanted != 0 && stored.provenance == provenance::grid && version_in(stored.programs, id) == known.wanted) {
@@ -126,21 +141,50 @@ std::string checker::find_witness(const machine& master, const std::string& id) 
   return {};
 }
 
+// "A machine answers if its daemon has run for 15 s, its disk works, and its network has worked for 20 s."
+bool checker::is_in_contact(const machine& one, const machine& server) const {
+  return one.has_daemon() && grid_.net.reaches(one.index(), server.index()) && !is_broken(one) &&
+         is_linked_for_.at(one.index()).at(server.index()) >= reconnection_time &&
+         run_.now() - one.launched_at() >= boot_time;
+}
+
 // --- What may last only for a while ---
 
 void checker::start() {
   for (const auto* one : grid_.agents()) check_machine(*one);
-  for (auto& [id, known] : ledger_.programs) check_program(id, known);
+  for (auto& [id, known] : ledger_.programs) {
+    check_program(id, known);
+    check_denials(id, known);
+  }
   for (const auto* server : grid_.servers()) check_answers(*server);
   run_.clock.after(check_interval, [this] { start(); });
 }
 
 void checker::check_machine(const machine& one) {
   const auto index = one.index();
+  // A command ends with the daemon that got it.
+  if (auto& how = ledger_.mandates.at(index); how == mandate::promotion && !one.has_daemon()) how = mandate::restart;
   has_sound_disk_for_.at(index) = measure("sound disk", {}, index, one.disk.state == disk_state::sound);
   for (const auto* server : grid_.servers()) {
     is_linked_for_.at(index).at(server->index()) =
         measure("link", server->name(), index, !grid_.net.is_cut(index, server->index()));
+  }
+  const auto is_reached = [&](const machine* other) {
+    return other != &one && other->has_daemon() && grid_.net.carries(index, other->index());
+  };
+  const bool hides_cut = one.agent() != nullptr && one.agent()->knew_others_at_start() &&
+                         one.agent()->knowledge().has_source && met_others_at_.at(index) < one.launched_at();
+  if (std::ranges::any_of(grid_.all, is_reached)) met_others_at_.at(index) = run_.now();
+  if (measure("hidden cut", {}, index, hides_cut) > boot_time && !run_.is_plain) {
+    run_.report_violation("{} has started cut off, and does not answer as stale", one.name());
+  }
+  // A copy on the spare machine has the name of another replica.
+  const bool trusts_own_replica = one.agent() != nullptr && one.agent()->knowledge().has_source &&
+                                  one.agent()->knowledge().source_name == one.name() &&
+                                  !grid_.machines[spare].has_power();
+  if (measure("outdated source", {}, index, trusts_own_replica && one.state() && one.state()->is_outdated) >
+      boot_time) {
+    run_.report_violation("{} reads from its outdated replica, and does not answer as stale", one.name());
   }
   const bool works = one.agent() != nullptr && one.disk.state == disk_state::sound;
   const bool ignores_drain = works && ledger_.is_drained.at(index) == true && !one.host.running().empty();
@@ -157,12 +201,19 @@ void checker::check_program(const std::string& id, ledger::entry& known) {
   const bool is_settled = is_applied && one.agent() != nullptr && known.promise != promise::none;
   const auto subject = fmt::format("{} {}", id, known.wanted);
   if (std::min(measure("applied", subject, 0, is_settled), sound_for) >= store_time) known.is_delivered = true;
+  // "A node knows only what it could store."
   if (one.disk.state != disk_state::sound || known.promise == promise::none) known.is_delivered = false;
 
+  // A plain node "waits for a replica that has the server's last change".
+  const auto gives_plan = [&](const machine* server) {
+    return is_in_contact(one, *server) && server->state() && server->state()->accepts_changes && !is_broken(*server) &&
+           reigns(*server, grid_) && known.promise == promise::full;
+  };
+  const bool has_plan = !run_.is_plain || std::ranges::any_of(grid_.servers(), gives_plan);
   const bool is_owed = known.is_delivered && known.wanted != 0 && one.has_power() && one.is_enabled();
   const bool may_start = ledger_.is_drained.at(known.machine) == false && one.failure().empty() &&
                          sound_for >= std::min(retry_time, run_.now().time_since_epoch() - seconds{1});
-  const auto down_for = measure("down", id, 0, is_owed && may_start && !is_as_wanted);
+  const auto down_for = measure("down", id, 0, is_owed && has_plan && may_start && !is_as_wanted);
   if (std::min(down_for, run_.now() - one.launched_at()) >
       boot_time + (one.host.has_crashed(id) ? retry_time : duration{})) {
     run_.report_violation("{} does not run its program {}", one.name(), id);
@@ -176,6 +227,33 @@ void checker::check_program(const std::string& id, ledger::entry& known) {
                                one.agent()->knowledge().has_source && std::ranges::none_of(grid_.all, has_program);
   if (measure("not stale", id, 0, hides_staleness) > boot_time) {
     run_.report_violation("{} does not answer as stale, although no replica that it reaches has {}", one.name(), id);
+  }
+}
+
+void checker::check_denials(const std::string& id, const ledger::entry& known) {
+  const auto& host = grid_.machines[known.machine];
+  const bool runs = known.is_delivered && known.wanted != 0 && version_in(host.host.running(), id) == known.wanted &&
+                    host.is_enabled() && ledger_.is_drained.at(known.machine) == false;
+  for (const auto* server : grid_.servers()) {
+    const auto state = runs && !is_broken(*server) ? server->state() : nullptr;
+    const bool lacks = state && state->is_serving && version_in(server->disk.database.programs, id) == 0;
+    // "A slave that merely has no master answers from its copy."
+    const auto is_its_successor = [&](const machine* master) {
+      return is_in_contact(*master, *server) && master->state() && master->state()->accepts_changes &&
+             master->state()->term.number > state->term.number && reigns(*master, grid_) &&
+             version_in(master->disk.database.programs, id) != 0 &&
+             meta_of(server->disk.database).history.database == known.database;
+    };
+    const bool denies = lacks && !state->is_outdated && std::ranges::any_of(grid_.servers(), is_its_successor);
+    if (measure("denial", id, server->index(), denies) > problem_time) {
+      run_.report_violation("the outdated replica {} denies {}", server->name(), id);
+    }
+    const auto* told = lacks ? state->nodes.missing_changes.get(host.name()) : nullptr;
+    const bool hides = told != nullptr && (*told)->kept_servers.contains(id) && is_in_contact(host, *server) &&
+                       !is_listed(state->services, id);
+    if (measure("hidden program", id, server->index(), hides) > boot_time) {
+      run_.report_violation("{} does not list the kept program {}", server->name(), id);
+    }
   }
 }
 
@@ -199,7 +277,7 @@ void checker::check_answers(const machine& server) {
       run_.report_violation("{} shows no problem while the disk of {} fails", server.name(), one->name());
     }
   }
-  const auto* master = is_serving && state->is_writable() ? find_machine(grid_, state->master_name) : nullptr;
+  const auto* master = is_serving && state->is_writable() ? grid_.master_of(*state) : nullptr;
   if (measure("false writable", {}, index, master != nullptr && (is_broken(*master) || !master->has_daemon())) >
       problem_time) {
     run_.report_violation("{} says that it is writable while master {} cannot write", server.name(), master->name());
@@ -233,7 +311,7 @@ std::string checker::find_illness() const {
 
 std::string checker::find_illness(const machine& one, const machine& master) const {
   if (one.agent() == nullptr) return fmt::format("{} is down: {}", one.name(), one.failure());
-  if (one.replica() != nullptr && (one.state()->master_name != master.name() || !one.state()->is_writable())) {
+  if (one.replica() != nullptr && (one.state()->master_name != master.replica_name || !one.state()->is_writable())) {
     return fmt::format("{} does not follow {}, and shows no problem", one.name(), master.name());
   }
   const auto& knowledge = one.agent()->knowledge();

@@ -15,7 +15,11 @@ namespace muster::sim::grid {
 /// 2. A machine that boots runs its programs, and nothing else. Without a replica that has them, it answers as stale.
 /// 3. What a command has achieved lasts, and no promotion gives up what a machine that answers knows of.
 /// 4. A replica shows a problem while a program is down or a disk fails, and is writable only if its master is.
-/// 5. In the end the grid is healthy.
+/// 5. A replica or agent that knows that it is outdated or cut off does not deny what it may lack.
+/// 6. No node goes back to an older version of a program, unless that was asked for. Clients find what it keeps.
+/// 7. In the end the grid is healthy. `remedies` checks that it needs no operator for that.
+///
+/// Each exemption quotes the sentence of docs/reference/grid-guarantees.md that allows it.
 class checker final : public machine::observer {
  public:
   checker(site& grid, ledger& history) : grid_{grid}, ledger_{history} {}
@@ -40,12 +44,15 @@ class checker final : public machine::observer {
   void check_machine(const machine& one);
   void check_program(const std::string& id, ledger::entry& known);
   void check_answers(const machine& server);
+  void check_denials(const std::string& id, const ledger::entry& known);
+  [[nodiscard]] bool is_in_contact(const machine& one, const machine& server) const;
   [[nodiscard]] std::string find_illness(const machine& one, const machine& master) const;
 
   site& grid_;
   run_state& run_{grid_.run};
   ledger& ledger_;
   std::map<std::tuple<std::string_view, node_index, std::string>, instant> holds_since_;
+  std::array<instant, agent_count> met_others_at_{};
   std::array<duration, agent_count> has_sound_disk_for_{};
   std::array<std::array<duration, server_count>, agent_count> is_linked_for_{};
   std::array<std::shared_ptr<const registry::published_state>, machine_names.size()> last_states_{};

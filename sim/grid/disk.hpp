@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "muster/grid/lineage/position.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
@@ -31,6 +32,7 @@ struct database {
   bytes roster{};
   bytes machines{};
   bytes revocations{};
+  std::vector<std::string> undecided_tails{};
 
   // For the checker: what the replica has last shown.
   versions programs{};

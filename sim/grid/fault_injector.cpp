@@ -16,6 +16,12 @@ fault_injector::fault_injector(site& grid, ledger& history, const administrator&
         &self::cut_arbiter, &self::break_disk, &self::damage_file, &self::spoil_database, &self::start_copy_on_spare}) {
     if (run_.random.chance(1, 3)) kinds_.push_back(kind);
   }
+  if (!run_.is_plain) return;
+  // The `remedies` know only how agents recover from the loss of a database.
+  for (const auto kind :
+       {&self::retire_machine, &self::replace_machine, &self::spoil_database, &self::start_copy_on_spare}) {
+    std::erase(kinds_, kind);
+  }
 }
 
 void fault_injector::start(instant end) {
@@ -162,6 +168,7 @@ void fault_injector::spoil_database() {
               .machines = stored.machines,
               .revocations = stored.revocations,
               .damaged_term = stored.term,
+              .provenance = stored.provenance,
               .confirmed = stored.confirmed};
     // The replica knows what it has lost, so it must not go on as if nothing had happened.
     return ledger_.forgotten.clear();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/grid/node/protocol/message_codec.hpp"
+
 namespace muster::sim::grid {
 namespace {
 
@@ -46,6 +48,11 @@ void ledger::note_lost_database(const site& grid) {
              version_in(stored.programs, name) == wanted;
     };
     if (std::ranges::none_of(grid.servers(), holds)) known.give_up();
+  }
+  // Machines "do follow the only server that they know".
+  for (const auto* one : grid.agents()) {
+    const auto known = node_protocol::decode_known_grid(one->disk.node.grid.value_or(bytes{}));
+    if (known && known->replicas.size() == 1) note_lost_files(one->index(), /*loses_grid=*/true);
   }
   forgotten.clear();
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "sim/grid/machine.hpp"
 
@@ -47,7 +48,9 @@ struct ledger {
   std::array<std::optional<bool>, agent_count> is_drained{false, false, false, false, false, false};
   std::array<std::uint64_t, agent_count> drain_commands{};  ///< only the answer to the last one counts
   std::array<mandate, machine_names.size()> mandates{};
-  std::set<std::string> forgotten{};  ///< machines whose retirement all servers have heard of
+  version last_version_at_promotion{0};           ///< the replicas that were asked could not tell of a later one
+  std::vector<replication::term> served_terms{};  ///< of the masters whose database had `provenance::grid`
+  std::set<std::string> forgotten{};              ///< machines whose retirement all servers have heard of
 
   void note_deployment(const std::string& application, const copies& wanted);
   void note_acknowledgement(const std::string& application, const copies& wanted, const uuid& database);

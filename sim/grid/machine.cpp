@@ -19,7 +19,7 @@ machine::machine(run_state& run, network& net, replicas::simulated_arbiter& arbi
                 [this](const grid_node::process_ended& ended) {
                   if (agent_) agent_->handle_process_ended(ended);
                 }}},
-      replica_name{machine_names.at(index)},
+      replica_name{run.is_plain && index == 0 ? config::master_replica_name : machine_names.at(index)},
       run_{run},
       observer_{watcher},
       log_{run, machine_names.at(index)},
@@ -145,6 +145,18 @@ void machine::end_daemon() {
   }
   ++launches_;
   launch_later(restart_delay_);
+}
+
+machine* site::master_of(const registry::published_state& state) const {
+  machine* found = nullptr;
+  for (auto* server : servers()) {
+    if (server->replica_name != state.master_name) continue;
+    const auto& stored = server->disk.database;
+    if (found == nullptr || (stored.term == state.term && meta_of(stored).last_role == replication::role::master)) {
+      found = server;
+    }
+  }
+  return found;
 }
 
 }  // namespace muster::sim::grid

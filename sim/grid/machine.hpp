@@ -92,6 +92,8 @@ struct site {
 
   [[nodiscard]] std::span<machine* const> servers() const { return agents().first(server_count); }
   [[nodiscard]] std::span<machine* const> agents() const { return std::span{all}.first(agent_count); }
+  /// The server that a replica with this state follows; null if there is none.
+  [[nodiscard]] machine* master_of(const registry::published_state& state) const;
   [[nodiscard]] machine& any_server() { return machines[run.random.below(server_count)]; }
   [[nodiscard]] machine& any_agent() { return machines[run.random.below(agent_count)]; }
 };

@@ -5,10 +5,13 @@
 #include <sstream>
 #include <utility>
 
+#include "sim/grid/decisions.hpp"
+
 namespace muster::sim::grid {
 namespace {
 
 constexpr duration remedy_patience = seconds{20};
+constexpr duration unaided_healing_time = seconds{120};
 
 bool mentions(std::string_view text, std::string_view words) { return text.find(words) != std::string_view::npos; }
 
@@ -19,8 +22,10 @@ void remedies::start() {
   if (admin_.is_busy() || quiet_until_ == instant{}) quiet_until_ = run_.now() + remedy_patience;
   if (admin_.is_busy()) return;
   finish_own_work();
+  look_for_decision();
   if (run_.now() < quiet_until_) return;
   auto* master = admin_.find_master();
+  if (rename_former_master(master)) return;
   for (auto* server : grid_.servers()) {
     const auto state = server->state();
     if (!state) continue;
@@ -33,7 +38,32 @@ void remedies::start() {
       return;
     }
   }
-  if (master == nullptr) find_a_master();
+  if (master == nullptr && may_decide("there is no master")) find_a_master();
+}
+
+void remedies::look_for_decision() {
+  if (!decision_.empty()) return;
+  if (latest_master_ == nullptr) heals_by_ = run_.now() + unaided_healing_time;
+  // A takeover, or a promotion that was under way, may still move the role. But the grid must not lose it.
+  if (const auto* latest = find_latest_master(grid_)) latest_master_ = latest;
+  decision_ = latest_master_ != nullptr ? find_conflict(grid_, ledger_, *latest_master_) : "the latest master is gone";
+  if (!decision_.empty()) run_.say("sim", "** an operator may decide, because {}", decision_);
+}
+
+bool remedies::may_decide(std::string_view advice) {
+  if (decision_.empty() && run_.now() >= heals_by_) run_.report_violation("the grid needs an operator: {}", advice);
+  return !decision_.empty();
+}
+
+bool remedies::rename_former_master(const machine* master) {
+  for (auto* server : grid_.servers()) {
+    if (server == master || server->replica_name == server->name()) continue;
+    const bool has_namesake = std::ranges::count(grid_.servers(), server->replica_name, &machine::replica_name) > 1;
+    if ((server->failure().empty() && !has_namesake) || !may_decide(server->failure())) continue;
+    admin_.restart_under_own_name(*server);
+    return true;
+  }
+  return false;
 }
 
 void remedies::finish_own_work() {
@@ -74,12 +104,19 @@ void remedies::find_a_master() {
 
 bool remedies::follow(const problems::problem& shown, machine& reporter, machine* master) {
   using enum problems::kind;
-  const auto found = std::ranges::find(grid_.agents(), shown.subject, &machine::name);
-  if (found == grid_.agents().end()) return false;
+  const auto found = std::ranges::find(grid_.agents(), shown.subject, [&](const machine* one) {
+    return shown.subject_type == "replica" ? one->replica_name : one->name();
+  });
+  if (found == grid_.agents().end()) {
+    if (shown.kind != slave_missing || master == nullptr) return false;
+    admin_.forget_name(*master, shown.subject);
+    return true;
+  }
   auto& subject = **found;
   if (shown.kind == replica_in_trouble || shown.kind == replica_refused || shown.kind == data_differs) {
-    return !subject.is_retired && mend_replica(subject, shown.message, master);
+    return !subject.is_retired && may_decide(shown.message) && mend_replica(subject, shown.message, master);
   }
+  if (shown.kind == changes_set_aside) return !std::exchange(subject.disk.database.undecided_tails, {}).empty();
   if (shown.kind == revocation_missing) {
     std::istringstream command{shown.message.substr(shown.message.find("muster nodes revoke"))};
     std::string skipped, name;
@@ -88,18 +125,19 @@ bool remedies::follow(const problems::problem& shown, machine& reporter, machine
     admin_.revoke(reporter, name, until_ms);
     return true;
   }
-  if (master == nullptr) return false;
+  if (master == nullptr || (shown.kind == other_grid && !may_decide(shown.message))) return false;
   if (shown.kind == other_grid && mentions(shown.message, "restart it with --force")) {
     // Either the copy stays, or its data is replaced.
     const auto is_copy = [&](const machine* server) {
-      return mentions(shown.message, fmt::format("because '{}' ", server->name()));
+      return mentions(shown.message, fmt::format("because '{}' ", server->replica_name));
     };
-    auto& copy = **std::ranges::find_if(grid_.servers(), is_copy);
-    &copy == master ? admin_.restart_with_force(copy) : admin_.copy_master(copy);
+    const auto copy = std::ranges::find_if(grid_.servers(), is_copy);
+    if (copy == grid_.servers().end()) return false;  // it has been renamed
+    *copy == master ? admin_.restart_with_force(**copy) : admin_.copy_master(**copy);
   } else if (shown.kind == other_grid && mentions(shown.message, "nodes leave")) {
     // It names two remedies. The first is for a replica that the rest of the grid does not follow either.
     const auto differs = [&](machine* server) {
-      return server->state() && server->state()->master_name != master->name();
+      return server->state() && server->state()->master_name != master->replica_name;
     };
     const auto stranger = std::ranges::find_if(grid_.servers(), differs);
     stranger != grid_.servers().end() ? admin_.copy_master(**stranger) : admin_.leave_grid(subject);
@@ -115,14 +153,8 @@ bool remedies::follow(const problems::problem& shown, machine& reporter, machine
 }
 
 bool remedies::mend_replica(machine& replica, std::string_view advice, machine* master) {
-  if (master != nullptr && mentions(advice, fmt::format("Restart '{}' as a slave", master->name()))) {
-    std::exchange(last_restarted_, master) != master ? admin_.restart(*master) : admin_.copy_master(replica);
-  } else if (master != nullptr && master->state()->serial == replication::serial{0} &&
-             mentions(advice, "has lost its data")) {
-    admin_.copy_from(replica.name(), *master);
-  } else if (mentions(advice, "as a slave") && replica.state() &&
-             replica.state()->phase == replication::phase::stepped_down) {
-    admin_.restart(replica);
+  if (master != nullptr && master->state()->serial == replication::serial{0} && mentions(advice, "has lost its data")) {
+    admin_.copy_from(replica.replica_name, *master);
   } else if (master != nullptr && master != &replica && mentions(advice, "--initdb-from-replica")) {
     admin_.copy_master(replica);
   } else if (master == nullptr && !run_.has_arbiter && replica.state() &&

@@ -9,7 +9,8 @@
 namespace muster::sim::grid {
 
 /// Reads the problems that the replicas show, and has the `administrator` do what they say. It does nothing that no
-/// problem asks for, and waits a while first, because most problems end by themselves.
+/// problem asks for, and waits a while first, because most problems end by themselves. It touches no role
+/// and no database unless the guarantees call for a decision (decisions.hpp).
 class remedies {
  public:
   remedies(site& grid, ledger& history, administrator& admin) : grid_{grid}, ledger_{history}, admin_{admin} {}
@@ -19,6 +20,11 @@ class remedies {
  private:
   /// Ends what the administrator has begun: stops, drains and pauses.
   void finish_own_work();
+  void look_for_decision();
+  /// Without a reason for a decision, the grid gets some more time, and then the run fails.
+  [[nodiscard]] bool may_decide(std::string_view advice);
+  /// For a replica named `Master` that is refused at its start, or has stepped down for another of that name.
+  bool rename_former_master(const machine* master);
   void find_a_master();
   /// Returns whether it has done anything.
   bool follow(const problems::problem& shown, machine& reporter, machine* master);
@@ -32,7 +38,9 @@ class remedies {
   administrator& admin_;
   instant quiet_until_{};
   std::uint64_t failed_promotions_{0};
-  const machine* last_restarted_{nullptr};
+  const machine* latest_master_{nullptr};  ///< when the faults have ended
+  std::string decision_;                   ///< why an operator is needed
+  instant heals_by_{};
   std::string last_refusal_;
 };
 

@@ -113,7 +113,7 @@ void replica_links::receive(std::uint64_t peer, const trust::peer& origin, repli
   if (const auto question = questions_.extract(is_awaited ? peer : 0)) {
     const auto& [round, machine] = question.mapped();
     const auto& way = round->trails[machine];
-    const auto verdict = judge_answer(round->question.from, answer->from, way, /*keeps_role=*/true);
+    const auto verdict = judge_answer(round->question.from, answer->from, way, /*keeps_role=*/!run_.is_plain);
     if (verdict == replication::answer_verdict::stranger && !way.is_configured) {
       for (const auto& known : way.recorded) service_->forget_replica(known);
     }

@@ -18,6 +18,7 @@ config::registry_settings settings_of(const surroundings& around, const std::str
       {"IceGrid.Registry.NodeSessionTimeout", "10"},
       {"Muster.Registry.Agents", "1"},
       {"Muster.Registry.FirstRole", is_founder || start.force || start.takes_role ? "master" : "slave"}};
+  if (around.run.is_plain && !start.force) properties.erase("Muster.Registry.FirstRole");
   if (around.run.has_arbiter) {
     properties.insert({{"Muster.Registry.Arbiter", "etcd"}, {"Muster.Registry.Arbiter.Endpoints", "http://etcd:2379"}});
   }
@@ -134,7 +135,10 @@ result<void> replica_process::commit(replication::commit&& step) {
 }
 
 result<std::string> replica_process::save(const replication::save_tail& tail) {
-  return write().map([&] { return tail.suggested_name; });
+  return write().map([&] {
+    if (tail.needs_decision) around_.disk.database.undecided_tails.push_back(tail.suggested_name);
+    return tail.suggested_name;
+  });
 }
 
 void replica_process::call_arbiter(arbiter::request request, const answer& done) {

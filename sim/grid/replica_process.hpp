@@ -66,13 +66,16 @@ class replica_process final : private registry::listener,
   void keep_watching();
   void call_arbiter(arbiter::request request, const answer& done);
 
-  void on_serving() override {}
+  void on_serving() override { service_->roles().handle_listening(); }
   void on_awaits_founding(bool awaits) override { links_.set_awaits_founding(awaits); }
   void on_exit_required(std::string reason) override;
   [[nodiscard]] result<void> commit(replication::commit&& step) override;
   [[nodiscard]] result<void> load(replication::load_visitor& visitor) override { return store_.load(visitor); }
   [[nodiscard]] std::optional<std::uint64_t> digest() const override { return store_.digest(); }
   [[nodiscard]] result<std::string> save(const replication::save_tail& tail) override;
+  [[nodiscard]] result<std::vector<std::string>> find_undecided() override {
+    return around_.disk.database.undecided_tails;
+  }
   void read(answer done) override { call_arbiter({}, done); }
   void replace(arbiter::record next, answer done) override { call_arbiter({std::move(next)}, done); }
 

@@ -20,8 +20,9 @@ class grid_run {
       : run_{seed, options}, fault_time_{options.is_long ? 6 * fault_time : fault_time} {
     outcome_.seed = seed;
     grid_.joins_all_servers = run_.has_arbiter || run_.random.chance(1, 2);
-    outcome_.scenario = fmt::format("{} arbiter, --join names {}", run_.has_arbiter ? "an" : "no",
-                                    grid_.joins_all_servers ? "all servers" : "the founder");
+    outcome_.scenario =
+        fmt::format("{}, {} arbiter, --join names {}", run_.is_plain ? "plain registries" : "agents",
+                    run_.has_arbiter ? "an" : "no", grid_.joins_all_servers ? "all servers" : "the founder");
     for (node_index index = 0; index < machine_names.size(); ++index) {
       grid_.all.push_back(
           &grid_.machines.emplace_back(run_, grid_.net, grid_.arbiter, index, locator_of(index), checker_));
@@ -94,13 +95,15 @@ class grid_run {
     }
     auto& master = *admin_.find_master();
     admin_.deploy(master, "last", wanted);
-    await_health([this, &master] {
+    const auto finish = [this, &master] {
       const auto state = master.state();
       if (!state || state->view.state.find_application("last") == nullptr) {
         run_.report_violation("the healed grid takes no deployment");
       }
       run_.is_over = true;
-    });
+    };
+    // A master that has just started holds changes back until silent replicas have had their time to answer.
+    run_.clock.after(seconds{2}, [this, finish] { await_health(finish); });
   }
 
   run_state run_;

@@ -27,8 +27,8 @@ enum class sabotage : std::uint8_t {
 
 /// Runs three servers and three plain agents, with an arbiter for every third seed. An `administrator` works on them
 /// while a `fault_injector` strikes. Then the faults end, and the administrator's `remedies` must heal the grid. Every
-/// fourth seed has roles, and a `theft`, and every fifth has `releases`. The `checker` has the other promises.
-/// `run_outcome::events_of_kind` counts each `problems::kind`.
+/// fourth seed has roles, and a `theft`, and every fifth has `releases`. One in seven has plain registries and nodes.
+/// The `checker` has the other promises. `run_outcome::events_of_kind` counts each `problems::kind`.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::grid

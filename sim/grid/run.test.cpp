@@ -36,9 +36,10 @@ TEST(simulated_grid, reports_the_promise_that_each_sabotage_breaks) {
 
 TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {
   using enum problems::kind;
-  std::vector missing{no_master,    replica_in_trouble, replica_refused,      data_differs,        slave_missing,
-                      slave_behind, node_down,          node_never_connected, agent_missing,       other_grid,
-                      servers_kept, disk_failing,       disk_filling,         installation_failed, revocation_missing};
+  std::vector missing{no_master,     replica_in_trouble,  replica_refused,    data_differs,
+                      slave_missing, slave_behind,        node_down,          node_never_connected,
+                      agent_missing, other_grid,          servers_kept,       disk_failing,
+                      disk_filling,  installation_failed, revocation_missing, changes_set_aside};
   for (std::uint64_t seed = 1; seed <= 600 && !missing.empty(); ++seed) {
     const auto seen = run_seed(seed, {}).events_of_kind;
     std::erase_if(missing, [&](problems::kind kind) { return seen.at(static_cast<std::size_t>(kind)) != 0; });

@@ -32,6 +32,7 @@ struct run_state {
         has_arbiter{seed % 3 == 0},
         has_roles{seed % 4 == 0},
         has_releases{seed % 5 == 0},
+        is_plain{(seed % 7 == 2 || seed % 7 == 3) && !has_arbiter && !has_roles},
         random{seed},
         log{options.trace} {}
 
@@ -39,6 +40,9 @@ struct run_state {
   const bool has_arbiter;
   const bool has_roles;
   const bool has_releases;
+  /// The machines are configured as `muster registry` and `muster node`: the name `Master` gives a replica its role,
+  /// and nodes store no plans.
+  const bool is_plain;
   prng random;
   trace log;
   scheduler clock{};

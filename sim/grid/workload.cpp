@@ -79,6 +79,11 @@ void workload::begin_procedure() {
     admin_.forget(*master, *one);
     ledger_.note_lost_database(grid_);
   }
+  if (run_.is_plain) {
+    // The operator takes a master that is only cut off for dead.
+    if (server.state() && server.state()->master_name.empty()) admin_.promote_by_restart(server);
+    return;
+  }
   switch (run_.random.below(is_bold_ ? 10 : 20)) {
     case 0: return admin_.restart(grid_.any_agent());
     case 1: return is_bold_ ? admin_.restore(*master) : void();

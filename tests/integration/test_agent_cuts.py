@@ -79,6 +79,20 @@ class CutsTest(MachinesTest):
         wait_equal(lambda: self.health(server), {"e/w": "passing"})
         self.assertFalse(self.is_stale(server))
 
+    def test_a_server_that_starts_cut_off_does_not_deny_services_and_lists_its_own(self):
+        server = self.start("a", "--server")
+        for name in "de":
+            self.start(name, "--join", server.machine.host).client.register("w")
+        both = {"d/w": "passing", "e/w": "passing"}
+        wait_equal(lambda: self.health(server), both)
+        self.network.cut("a")
+        server.signal(signal.SIGUSR2)  # before it has noticed the cut
+        wait_until(lambda: server.log().count("event=problem_found kind=agent_missing") == 2, "it has waited in vain")
+        server.client.register("w")
+        self.assertEqual((self.health(server), self.is_stale(server)), ({**both, "a/w": "passing"}, True))
+        self.network.heal()
+        wait_until(lambda: not self.is_stale(server), "it hears the others")
+
 
 if __name__ == "__main__":
     unittest.main()

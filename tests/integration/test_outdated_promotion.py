@@ -46,6 +46,15 @@ class OutdatedPromotionTest(FoundedGridTest):
         wait_until(lambda: "servers_kept" not in self.problems(), "the problem has ended")
         self.assertTrue(is_alive(self.later_pid))
 
+    def test_a_kept_program_is_listed_until_another_application_takes_its_name(self):
+        self.promote_while_the_node_is_silent()
+        for machine in (self.slave, self.agent):
+            machine.wait_health({"n/later-1": "passing"}, "later")
+        other = APPLICATION.format(name="other", node="n", pid=os.getpid()).replace('value="other"', 'value="Later"')
+        (self.folder / "app.xml").write_text(other)
+        self.slave.muster("app", "add", self.folder / "app.xml", "--wait", token=self.token)
+        self.slave.wait_health({"n/other-1": "passing"}, "later")
+
     def test_a_kept_program_does_not_block_its_deployment_on_another_node(self):
         self.slave.options.append("--run-programs")
         self.promote_while_the_node_is_silent()

@@ -231,9 +231,9 @@ class PromotionTest(unittest.TestCase):
         self.old.resume()
         self.old.wait_phase("stepped_down")
         self.old.wait_log("restart it as a slave")
-        with self.assertRaises(Ice.UserException):
-            add(self.old, "too-late")
-        add(self.new, "undisturbed")
+        serial = self.old.health()["serial"]
+        add(self.old, "sent-on")
+        self.assertEqual((object_names(self.new), self.old.health()["serial"]), (["acknowledged", "sent-on"], serial))
 
     def test_the_promoted_master_can_restart_and_new_slaves_copy_it_while_the_old_master_still_runs(self):
         self.lose_a_tail_and_promote(disable_master=lambda old: old.suspend())

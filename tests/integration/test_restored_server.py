@@ -69,9 +69,7 @@ class RestoredServerTest(FoundedGridTest):
         self.slave.resume()
         self.slave.wait_log("event=refused_by_master")
         self.slave.muster("replicas", "promote", "b", token=self.token)
-        self.founder.wait_log("event=stepped_down")
-        self.founder.stop()
-        self.founder.start().wait_log("event=tail_saved")
+        self.founder.wait_log("event=tail_saved")
         self.wait_roles(self.slave, a="slave", b="master")
         self.assertTrue(is_alive(self.later_pid))
 

@@ -112,7 +112,8 @@ class RevocationTest(TheftTest):
         self.assertIn("'a' is the master", self.revoke("a", at=self.slave, status=1))
         self.assertIn("get the revocation when they return: replica 'a'", self.revoke("n", at=self.slave))
         self.slave.kill()
-        self.slave.start()
+        self.slave.start(wait=False)  # It hears no other machine, so it stays stale.
+        wait_until(lambda: self.slave.api(self.token).get("/replicas"), "b serves")
         self.assert_refused(stolen, self.slave)
         self.founder.start()
         self.assert_refused(stolen, self.founder)

@@ -95,6 +95,7 @@ class isolated_transport final : public registry::transport {
 class no_tail_files final : public registry::diverged_tail_files {
  public:
   result<std::string> save(const replication::save_tail& tail) override { return tail.suggested_name; }
+  result<std::vector<std::string>> find_undecided() override { return {}; }
 };
 
 /// A complete replica in this process, on free loopback ports, without other replicas and without a disk. Discovery by

@@ -100,7 +100,8 @@ void declare_diverged(verb_parser& verb, db_command& parsed) {
   verb.manual = {.description =
                      "A failed master may have accepted changes that no other replica has acknowledged. When it "
                      "returns as a slave, it removes these changes from its database, and saves them in a file in the "
-                     "database's directory. Its log names the file.",
+                     "database's directory. Its log names the file. The grid has the problem changes_set_aside until "
+                     "you have applied all of them, or discard the rest.",
                  .examples = R"({program} db/diverged-old-master-42-45-term1-5b96a053.tail
 {program} --only 42,45 FILE
 {program} --apply FILE \
@@ -111,11 +112,18 @@ void declare_diverged(verb_parser& verb, db_command& parsed) {
                      "(standard error says why); 2 wrong usage."};
   auto& out = verb.values_for<show_diverged_tail>(parsed);
   verb.add_operand("FILE", out.file, "The file with the saved changes.");
-  verb.add_flag("--apply", out.should_apply,
-                "Apply the changes again, one by one, through the master. It shows what each change replaces or "
-                "removes, and skips those that the master refuses. The agent or Ice's properties, given as "
-                "--Name=Value, lead to the master.");
-  verb.add_value("--only", "N,...", out.only, "Use only the changes with these numbers. Default: all.")->delimiter(',');
+  auto* apply =
+      verb.add_flag("--apply", out.should_apply,
+                    "Apply the changes again, one by one, through the master. It shows each proxy that a change "
+                    "replaces or removes, and skips the changes that the master refuses. The agent or Ice's "
+                    "properties, given as --Name=Value, lead to the master.");
+  verb.add_flag("--force", out.is_forced, "Also apply a descriptor that removes servers, and erases their data.")
+      ->needs(apply);
+  auto* only = verb.add_value("--only", "N,...", out.only, "Use only the changes with these numbers. Default: all.")
+                   ->delimiter(',');
+  verb.add_flag("--discard", out.should_discard, "Give up the changes that you have not applied. The file stays.")
+      ->excludes(apply)
+      ->excludes(only);
   add_json_option(verb, out.writes_json);
   add_agent_option(verb, out.properties);
   verb.accept_properties(out.properties);

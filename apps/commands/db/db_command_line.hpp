@@ -55,6 +55,8 @@ struct show_diverged_tail {
   std::vector<std::uint64_t> only;  ///< --only: use only the changes with these numbers; empty for all
   std::vector<std::pair<std::string, std::string>> properties;
   bool writes_json{};
+  bool should_discard{};  ///< --discard
+  bool is_forced{};       ///< --force
 };
 
 using db_command = std::variant<show_text, backup_database, restore_database, export_database, import_database,

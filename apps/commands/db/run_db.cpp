@@ -4,14 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "apps/commands/operate/api_client.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/grid/catalog/change.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
-#include "muster/grid/ice/admin/reapply.hpp"
 #include "muster/grid/registry/database_content.hpp"
-#include "muster/grid/replication/diverged_tail.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
@@ -22,10 +18,6 @@
 
 namespace muster::apps {
 namespace {
-
-// The size limit for the file that `muster db diverged` reads. The file holds changes that a replica has dropped from
-// the end of its log, so it is at most as large as that log.
-constexpr std::size_t tail_bytes_max = std::size_t{1} << 30U;
 
 int fail_db_command(std::string_view verb, const error& cause) {
   print_error(fmt::format("muster db {}", verb), cause.message);
@@ -91,81 +83,6 @@ boost::json::object statistics_json(const os::database_report& report) {
   return out;
 }
 
-/// See `ice::reapply`.
-result<std::size_t> apply_again(const grid_address& grid, std::span<const catalog::change> changes,
-                                const std::function<void(std::size_t, const result<std::string>&)>& report) {
-  const auto* agent = grid.agent_for_changes();
-  if (agent == nullptr) {
-    return grid.for_ice().and_then([&](const auto& properties) { return ice::reapply(changes, properties, report); });
-  }
-  std::size_t applied_count = 0;
-  for (std::size_t index = 0; index < changes.size(); ++index) {
-    const auto outcome = operate::send_change(*agent, changes[index]);
-    if (outcome) ++applied_count;
-    report(index, outcome);
-  }
-  return applied_count;
-}
-
-/// The output of `muster db diverged`. Its text appears line by line, and its JSON at the end.
-class diverged_report {
- public:
-  explicit diverged_report(bool writes_json) : writes_json_{writes_json} {}
-
-  void add_change(replication::serial number, const std::string& description) {
-    numbers_.push_back(number);
-    changes_.emplace_back(boost::json::object{{"number", number.value()},
-                                              {"change", api::to_json_text(description)},
-                                              {"applied", false},
-                                              {"replaced", nullptr},
-                                              {"error", nullptr}});
-    add_line(fmt::format("{:>8}  {}", number, description));
-  }
-
-  void add_outcome(std::size_t index, const result<std::string>& old_proxy) {
-    auto& change = changes_.at(index).as_object();
-    change["applied"] = old_proxy.has_value();
-    std::string text = "done";
-    if (!old_proxy) {
-      text = old_proxy.error().message;
-      change["error"] = api::to_json_text(text);
-    } else if (!old_proxy->empty()) {
-      text += ", in place of " + *old_proxy;
-      change["replaced"] = api::to_json_text(*old_proxy);
-    }
-    add_line(fmt::format("{:>8}  {}", numbers_.at(index), text));
-  }
-
-  void add_line(std::string_view line) const {
-    if (!writes_json_) fmt::print("{}\n", printable(line));
-  }
-
-  void finish(const replication::diverged_tail& tail) const {
-    print_result(writes_json_,
-                 {{"replica", api::to_json_text(tail.replica)},
-                  {"master_term", tail.master_term.number},
-                  {"total", tail.entries.size()},
-                  {"changes", changes_}},
-                 /*text=*/"");
-  }
-
- private:
-  bool writes_json_;
-  std::vector<replication::serial> numbers_;
-  boost::json::array changes_;
-};
-
-/// Returns the exit status.
-int apply_diverged(const config::show_diverged_tail& command, std::span<const catalog::change> changes,
-                   diverged_report& report) {
-  const auto grid = find_grid("muster db diverged", command.properties);
-  if (!grid) return fail_db_command("diverged", grid.error());
-  const auto applied = apply_again(*grid, changes, std::bind_front(&diverged_report::add_outcome, &report));
-  if (!applied) return fail_db_command("diverged", applied.error());
-  report.add_line(fmt::format("{} of {} changes applied", *applied, changes.size()));
-  return *applied == changes.size() ? 0 : 1;
-}
-
 }  // namespace
 
 int run(const config::backup_database& command) {
@@ -208,34 +125,6 @@ int run(const config::check_database& command) {
   for (const auto& table : report->tables) records += table.records;
   print_result(command.writes_json, {{"records", records}}, fmt::format("no damage found in {} records\n", records));
   return 0;
-}
-
-int run(const config::show_diverged_tail& command) {
-  const auto content = os::read_file(command.file, tail_bytes_max);
-  if (!content) return fail_db_command("diverged", content.error());
-  const auto tail = replication::decode_tail(*content);
-  if (!tail) return fail_db_command("diverged", tail.error());
-
-  std::vector<catalog::change> changes;
-  diverged_report report{command.writes_json};
-  for (const auto& entry : tail->entries) {
-    if (!command.only.empty() && std::ranges::find(command.only, entry.number.value()) == command.only.end()) continue;
-    auto change = catalog::decode(entry.change.view());
-    if (!change) return fail_db_command("diverged", change.error());
-    report.add_change(entry.number, catalog::describe(*change));
-    changes.push_back(*std::move(change));
-  }
-  if (changes.empty() && !command.only.empty() && !tail->entries.empty()) {
-    return fail_db_command("diverged",
-                           {errc::not_found, fmt::format("--only {}: no such change; the file has changes {} to {}",
-                                                         fmt::join(command.only, ","), tail->entries.front().number,
-                                                         tail->entries.back().number)});
-  }
-  report.add_line(fmt::format("{} of {} changes that replica '{}' dropped in favour of term {}", changes.size(),
-                              tail->entries.size(), tail->replica, tail->master_term));
-  const int status = command.should_apply ? apply_diverged(command, changes, report) : 0;
-  report.finish(*tail);
-  return status;
 }
 
 }  // namespace muster::apps

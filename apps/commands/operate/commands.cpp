@@ -164,8 +164,13 @@ result<int> command_node(const command_line& line, const api_client& registry) {
 result<int> promote_replica(const command_line& line) {
   auto properties = line.properties;
   properties.emplace_back("IceGridAdmin.Replica", line.name);
-  const api_client registry{properties, ice::admin_client::purpose::for_promoting};
-  const auto replicas = registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
+  const auto promote = [&] {
+    const api_client registry{properties, ice::admin_client::purpose::for_promoting};
+    return registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
+  };
+  auto replicas = promote();
+  // Just after a master's failure, a slave still passes the command on to it. By now the slave knows better.
+  if (!replicas && replicas.error().code == errc::outcome_unknown) replicas = promote();
   if (!replicas) return fail(replicas.error());
   fmt::print("{}", line.writes_json ? json_line(*replicas) : printable(line.name) + ": master\n");
   std::vector<std::string> unasked;

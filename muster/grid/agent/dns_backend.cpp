@@ -39,7 +39,8 @@ result<std::shared_ptr<const services::view>> view_for(agent_driver& agent,
 }  // namespace
 
 dns::dns_door::ports dns_backend_of(agent_driver& agent) {
-  return {std::bind_front(view_for, std::ref(agent)), std::bind_front(&agent_driver::start_service, &agent)};
+  return {std::bind_front(view_for, std::ref(agent)), std::bind_front(&agent_driver::start_service, &agent),
+          [&agent] { return agent.current()->is_outdated; }};
 }
 
 }  // namespace muster::agent_runtime

@@ -132,7 +132,8 @@ void node_tracker::handle_message(node_protocol::link_id link, trust::peer origi
       rollouts_.handle_confirmation(*node, *confirmed);
     }
   } else if (auto* data = std::get_if<node_protocol::agent_data>(&message)) {
-    shared_.effects.for_agents.push_back({session_kind::data, link, *node, std::move(data->content)});
+    shared_.effects.for_agents.push_back(
+        {session_kind::data, link, *node, std::move(data->content), sessions_.version_of(*node)});
   } else if (const auto* complaint = std::get_if<node_protocol::complaint>(&message)) {
     grid_.handle_complaint(*node, complaint->text);
   } else if (auto* missing = std::get_if<node_protocol::missing_changes>(&message)) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "muster/base/instant.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 
 namespace muster::deployment {
 
@@ -24,7 +25,7 @@ struct options {
   duration challenge_timeout{std::chrono::seconds{2}};
   /// How long requests wait for a node's first report of its servers. The wait starts when the replica begins to serve,
   /// and again when the node opens a session.
-  duration arrival_timeout{std::chrono::seconds{5}};
+  duration arrival_timeout{node_protocol::arrival_time};
   /// How long a new request waits for a silent node to answer again.
   duration silence_timeout{std::chrono::seconds{2}};
   /// How long a responsive node may take for a request. A start or stop also gets the server's own timeouts.

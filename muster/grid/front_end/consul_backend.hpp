@@ -14,7 +14,7 @@ class consul_backend {
  public:
   struct freshness {
     duration since_contact{};  ///< with the master, or for an agent with a replica
-    bool is_stale{false};      ///< an agent reaches no replica
+    bool is_stale{false};      ///< an agent reaches no replica, or a replica is outdated
   };
 
   consul_backend() = default;

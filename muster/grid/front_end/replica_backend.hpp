@@ -20,7 +20,9 @@ class replica_backend final : public consul_backend {
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
   [[nodiscard]] result<bool> can_answer(const consul::query& asked) override;
   [[nodiscard]] std::shared_ptr<const services::picture> current() override;
-  [[nodiscard]] freshness age() const override { return {replica_.service.roles().staleness()}; }
+  [[nodiscard]] freshness age() const override {
+    return {replica_.service.roles().staleness(), replica_.service.current()->is_outdated};
+  }
   void confirm(const api::responder& done) override;
   void reload(const api::responder& done) override;
   void administer(const api::credentials& sender, const std::string& user, api::request asked,

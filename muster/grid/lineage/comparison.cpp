@@ -72,6 +72,11 @@ comparison compare(const history& own, const history& other) noexcept {
   if (is_copy_of(other, own)) out.copy = copy_side::other;
   if (is_copy_of(own, other)) out.copy = copy_side::own;
   out.shortfall = shortfall_of(own, other, out);
+  // Of two decisions that do not know each other, the one in the lower term may well be the older.
+  if (out.overrules && out.relation != relation::successor && overrules(own, other)) {
+    out.overrules = false;
+    if (out.shortfall == shortfall::given_up) out.shortfall = shortfall::by_promotion;
+  }
   return out;
 }
 

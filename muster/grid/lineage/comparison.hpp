@@ -28,7 +28,7 @@ enum class shortfall : std::uint8_t {
   none,
   lag,           ///< it may yet get them
   by_copy,       ///< a copy has begun a term without them
-  by_promotion,  ///< a replica was promoted without them, and without force
+  by_promotion,  ///< a replica was promoted without them, and no force `overrules` them
   given_up,      ///< by force or an import, or by a takeover, which drops only what was never acknowledged
 };
 
@@ -36,10 +36,16 @@ struct comparison {
   replication::relation relation{relation::other_database};
   copy_side copy{copy_side::neither};
   replication::shortfall shortfall{shortfall::none};
-  serial fork{};          ///< the last change that both have
-  bool overrules{false};  ///< the other history has a term of `term_origin::decision` that one's own lacks
+  serial fork{};  ///< the last change that both have
+  /// The other history has a term of `term_origin::decision` that one's own lacks. If both have such a term, only the
+  /// one that ends in the higher term overrules.
+  bool overrules{false};
 
   [[nodiscard]] bool has_same_database() const noexcept { return relation != relation::other_database; }
+  /// The other history has a later term, which a copy has not merely begun by itself.
+  [[nodiscard]] bool is_successor() const noexcept {
+    return relation == relation::successor && copy != copy_side::other;
+  }
   [[nodiscard]] bool has_same_terms() const noexcept {
     return relation == relation::same || relation == relation::behind || relation == relation::ahead;
   }

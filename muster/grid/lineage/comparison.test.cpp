@@ -46,7 +46,7 @@ TEST(comparing_two_histories, follows_the_whole_table) {
       {"1d@1 | 9", "1d@1 | 9", {same, neither, none, serial{9}}},
       {"1d@1 | 9", "1d@1 | 7", {behind, neither, lag, serial{7}}},
       {"1d@1 | 7", "1d@1 | 9", {ahead, neither, none, serial{7}}},
-      {"1d@1 | 9", "1D@1 | 9", {rival, neither, given_up, serial{0}, /*overrules=*/true}},
+      {"1d@1 | 9", "1D@1 | 9", {rival, neither, by_promotion, serial{0}}},
       // A new term with all changes. A slave may know it before it has them.
       {"1d@1 | 9", "1d@1 2p@10 | 12", {successor, neither, none, serial{9}}},
       {"1d@1 | 9", "1d@1 2p@10 | 7", {successor, neither, lag, serial{7}}},
@@ -69,6 +69,9 @@ TEST(comparing_two_histories, follows_the_whole_table) {
       {"1d@1 2p@5 | 9", "1d@1 2P@4 | 6", {rival, neither, by_promotion, serial{3}}},
       {"1d@1 3p@5 | 9", "1d@1 2p@4 | 6", {predecessor, neither, by_promotion, serial{3}}},
       {"1d@1 3p@5 | 9", "1d@1 2d@4 | 6", {predecessor, neither, given_up, serial{3}, /*overrules=*/true}},
+      // Two forced masters.
+      {"1d@1 3d@5 | 9", "1d@1 2d@4 | 6", {predecessor, neither, by_promotion, serial{3}}},
+      {"1d@1 2d@4 | 6", "1d@1 3d@5 | 9", {successor, neither, given_up, serial{3}, /*overrules=*/true}},
       // A forced master that was replaced before its first change.
       {"1d@1 3d@4 | 9", "1d@1 2d@4 | 6", {predecessor, neither, lag, serial{3}}},
       {"1d@1 3p@4 | 9", "1d@1 2d@4 | 6", {predecessor, neither, by_promotion, serial{3}}},

@@ -212,6 +212,9 @@ class threaded_server final : public server {
   }
 
   void take_answer(const call_pointer& call, const ice_answer& answer) {
+    if (answer.status == reply_status::unknown_exception && options_.grid()->hears_only_outdated()) {
+      if (const auto* known = answers_.find(call->request)) return call->answer({reply_status::ok, *known});
+    }
     answers_.note(call->request, answer);
     if (call->request.operation == "findObjectById") {
       // The object may have gone, or have moved to another node.

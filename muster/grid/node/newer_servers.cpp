@@ -5,18 +5,24 @@ namespace muster::grid_node {
 std::set<std::string> keep_newer_servers(node_protocol::assignment& message, const authority& source,
                                          const std::map<std::string, own_plan>& own, const configuration& node_settings,
                                          own_grid& grid) {
-  std::set<std::string> kept;
-  for (const auto& [id, plan] : own) {
-    // A master decides about the servers that need not run.
-    if (!grid.is_known_to(source, id) && (source.is_outdated || plan.should_run)) kept.insert(id);
-  }
+  std::map<std::string, std::string> application_of;
+  for (const auto& plan : message.servers) application_of[plan.id] = plan.application;
+  auto kept = message.is_complete ? grid.noted_servers() : std::set<std::string>{};
+  for (const auto& [id, plan] : own) kept.insert(id);
+  std::erase_if(kept, [&](const std::string& id) {
+    // A master may drop a server that need not run, but it may not replace it with an older version.
+    const bool matters =
+        source.is_outdated || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);
+    return !matters || grid.is_known_to(source, id);
+  });
   // A removal is a positive word.
   for (const auto& [id, service] : message.removed) kept.erase(id);
 
   std::set<std::string> unchanged;
   for (const auto& plan : message.servers) {
     const auto found = own.find(plan.id);
-    if (found == own.end() || *found->second.configured != configure(plan, node_settings)) continue;
+    const bool is_own = found != own.end() && *found->second.configured == configure(plan, node_settings);
+    if (!is_own && !(message.is_complete && grid.is_last_plan(plan))) continue;
     // The source may have got a kept plan at any of its changes.
     if (kept.erase(plan.id) == 0) unchanged.insert(plan.id);
   }
@@ -24,7 +30,8 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
     return kept.contains(plan.id) || (source.is_outdated && !own.contains(plan.id) && grid.has_dropped(plan.id));
   });
   std::map<std::string, std::string> applications;
-  for (const auto& id : kept) applications[id] = own.at(id).configured->application;
+  for (const auto& id : kept)
+    applications[id] = own.contains(id) ? own.at(id).configured->application : application_of[id];
   if (!source.is_outdated) grid.note_servers(message, unchanged, applications);
   return kept;
 }

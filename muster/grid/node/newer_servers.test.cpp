@@ -57,6 +57,8 @@ class a_node_with_a_lost_change : public testing::Test {
     options settings{.grid = node->stored_grid, .starts_without_replica = true, .stored_plans = node->plans.servers};
     node = std::make_unique<test_node>(std::move(settings));
   }
+  void boot_without_plans() { node = std::make_unique<test_node>(options{.grid = node->stored_grid}); }
+  void lose_replica() { node->core.handle_closed(node->link, "it has died", node->now); }
   [[nodiscard]] missing_changes told() const { return node->sent<missing_changes>(node->link).back(); }
 
   std::unique_ptr<test_node> node{std::make_unique<test_node>(options{.starts_without_replica = true})};
@@ -128,12 +130,7 @@ TEST_F(a_node_with_a_lost_change, does_not_wait_for_ever_beside_a_master_that_it
   const auto later = status_at(/*is_master=*/true, 10, {term_from(term_origin::promotion, 2, 10)});
   meet("b", /*port=*/2, later, {program_plan("s")});
   boot();
-  const auto old_master = status_at(/*is_master=*/true, 9);
-  node->connect(/*port=*/1, old_master, /*session_timeout=*/{}, found_by::configuration, "a");
-  for (int second = 0; second < 6; ++second) {
-    node->advance_time(1s);
-    node->receive(ping{old_master.log_position});
-  }
+  meet("a", /*port=*/1, status_at(/*is_master=*/true, 9), {program_plan("s")});
   EXPECT_EQ(node->take_steps(), "install spawn");
   EXPECT_THAT(node->sent<complaint>(node->link).back().text, testing::HasSubstr("--force"));
 }
@@ -144,6 +141,71 @@ TEST_F(a_node_with_a_lost_change, stores_the_same_plans_again_after_an_import_in
   imported.replicas = {{"a", proxy_at(3)}, {"b", proxy_at(2)}};
   meet("a", /*port=*/3, imported, {program_plan("s")});
   EXPECT_EQ(node->plans.database, uuid{{2}});
+}
+
+TEST_F(a_node_with_a_lost_change, and_no_plans_starts_no_older_version_until_it_is_forced) {
+  boot_without_plans();
+  meet("c", /*port=*/3, status_at(/*is_master=*/false, 7), {program_plan("s", "old")});
+  EXPECT_THAT(node->events, testing::Contains("server_awaits_replica"));
+  meet_successor(term_origin::promotion, {program_plan("s", "old")});
+  EXPECT_EQ(node->take_steps(), "");
+  EXPECT_THAT(told().kept_servers, ElementsAre(testing::Key("s")));
+  meet("b", /*port=*/4, status_at(/*is_master=*/true, 7, {term_from(term_origin::decision, 3, 8)}),
+       {program_plan("s", "old")});
+  EXPECT_EQ(node->take_steps(), "install spawn");
+}
+
+TEST_F(a_node_with_a_lost_change, and_no_plans_takes_an_unchanged_plan_from_an_outdated_slave) {
+  boot_without_plans();
+  meet("b", /*port=*/2, status_at(/*is_master=*/false, 7), {program_plan("s")});
+  EXPECT_EQ(node->take_steps(), "install spawn");
+}
+
+// The slaves have returned from a snapshot and from a backup.
+TEST_F(a_node_with_a_lost_change, does_not_stop_a_program_for_an_old_master_that_all_replicas_follow_again) {
+  meet("b", /*port=*/2, status_at(/*is_master=*/true, 10, {term_from(term_origin::promotion, 2, 10)}),
+       {program_plan("s"), program_plan("t")});
+  lose_replica();
+  auto old_master = status_at(/*is_master=*/true, 9);
+  old_master.replicas = {{"a"}, {"b"}};
+  meet("a", /*port=*/3, old_master, {program_plan("s")});
+  EXPECT_EQ(node->take_steps(), "install spawn");
+  EXPECT_EQ(told().history.terms.back().number, 2U);
+}
+
+TEST_F(a_node_with_a_lost_change, does_not_stop_a_program_for_the_earlier_of_two_forced_masters) {
+  meet("b", /*port=*/2, status_at(/*is_master=*/true, 10, {term_from(term_origin::decision, 3, 10)}),
+       {program_plan("s")});
+  lose_replica();
+  meet("a", /*port=*/3, status_at(/*is_master=*/true, 5, {term_from(term_origin::decision, 2, 4)}), {});
+  EXPECT_EQ(node->take_steps(), "");
+  EXPECT_THAT(told().kept_servers, ElementsAre(testing::Key("s")));
+}
+
+TEST_F(a_node_with_a_lost_change, starts_no_removed_program_for_a_slave_that_is_still_catching_up) {
+  meet("c", /*port=*/3, status_at(/*is_master=*/false, 3, {term_from(term_origin::promotion, 2, 8)}),
+       {program_plan("removed")});
+  EXPECT_EQ(node->take_steps(), "");
+}
+
+TEST_F(a_node_with_a_lost_change, starts_no_program_that_force_has_given_up_for_a_slave_of_the_earlier_term) {
+  meet_successor(term_origin::decision);
+  node->take_steps();
+  boot_without_plans();
+  meet("c", /*port=*/3, status_at(/*is_master=*/false, 9), {program_plan("s")});
+  EXPECT_EQ(node->take_steps(), "");
+}
+
+TEST_F(a_node_with_a_lost_change, does_not_leave_its_grid_while_a_replica_that_the_master_never_met_has_the_data) {
+  meet("c", /*port=*/3, status_at(/*is_master=*/true, 9, {term_from(term_origin::promotion, 2, 10)}),
+       {program_plan("s")});
+  for (int sent = 0; sent < 2; ++sent) node->receive(member_list{{{{"a", proxy_at(1)}}, {{"c", proxy_at(3)}}}});
+  lose_replica();
+  auto emptied = status_at(/*is_master=*/true, 1);
+  emptied.log_position.database = uuid{{2}};
+  emptied.replicas = {{"a", proxy_at(4)}, {"c", proxy_at(5)}};
+  meet("a", /*port=*/4, emptied, {});
+  EXPECT_EQ(node->core.view().database, own_database);
 }
 
 TEST(a_failed_installation, is_not_a_problem_for_ever_once_the_disk_works_again) {

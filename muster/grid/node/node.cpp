@@ -23,6 +23,12 @@ std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store&
   return out;
 }
 
+event awaiting_plan(const std::string& server) {
+  return event{severity::warning, "server_awaits_replica"}
+      .with("server", server)
+      .with("message", "the replica lacks this server's last change, so the node does not start an older version");
+}
+
 }  // namespace
 
 node::node(options settings, const std::vector<found_server>& directories, prng& random, instant now)
@@ -101,8 +107,8 @@ void node::receive(link_id link, node_protocol::update_notice& message) {
 
 void node::receive(link_id link, node_protocol::server_notice& message) {
   if (!sessions_.is_source(link)) return;
-  announced_disabled_ = {message.disabled.begin(), message.disabled.end()};
-  for (auto& object : message.objects) shared_.effects.own_objects.push_back(std::move(object));
+  for (const auto& object : message.objects) shared_.effects.own_objects.push_back(object);
+  announced_servers_ = std::move(message);
 }
 
 void node::receive(link_id link, const node_protocol::revocation_list& message) {
@@ -117,13 +123,15 @@ void node::receive(link_id link, node_protocol::agent_data& message) {
 void node::receive(link_id link, node_protocol::assignment& message) {
   auto announced = std::exchange(announced_removals_, {});
   const auto notice = sessions_.is_source(link) ? std::exchange(announced_update_, {}) : node_protocol::update_notice{};
-  const auto disabled = sessions_.is_source(link) ? std::exchange(announced_disabled_, {}) : std::set<std::string>{};
+  const auto about = sessions_.is_source(link) ? std::exchange(announced_servers_, {}) : node_protocol::server_notice{};
+  const std::set<std::string> disabled{about.disabled.begin(), about.disabled.end()};
   const auto source = sessions_.accept(link, message);
   if (!source) return;
   if (!sessions_.may_remove(link)) message.removed.clear();
   const auto& node_settings = shared_.settings.server_configuration;
   const auto own = message.is_complete ? own_plans(servers_, plans_, node_settings) : std::map<std::string, own_plan>{};
   const auto kept = keep_newer_servers(message, *source, own, node_settings, grid_);
+  if (!source->is_outdated) grid_.note_plans(message.servers, about.objects);
   const bool are_all_live = sessions_.version_of(link) < node_protocol::version_with_restarts;
   std::set<std::string> live{notice.live.begin(), notice.live.end()};
   std::set<std::string> reviewed{notice.reviewed.begin(), notice.reviewed.end()};
@@ -146,6 +154,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   for (const auto& id : kept) {
     dropped.erase(id);
     if (plans_.plans().contains(id)) assign_stored_plan(plans_.plans().at(id));
+    if (!own.contains(id)) shared_.effects.events.push_back(awaiting_plan(id));
   }
   for (const auto& [id, service] : message.removed) {
     modify_server(id).remove_data(service);

@@ -146,9 +146,9 @@ class node {
   std::set<std::string> found_on_disk_;       ///< the servers found at startup; the first assignment clears this
   std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`; any assignment clears this
   std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
-  node_protocol::update_notice announced_update_;  ///< any assignment clears this
-  std::set<std::string> announced_disabled_;       ///< likewise
-  std::vector<link_id> reported_links_;            ///< the links on which the node has sent its first report
+  node_protocol::update_notice announced_update_;   ///< any assignment clears this
+  node_protocol::server_notice announced_servers_;  ///< likewise
+  std::vector<link_id> reported_links_;             ///< the links on which the node has sent its first report
 
   bool has_applied_assignment_{false};
   instant reload_deadline_{instant_never};

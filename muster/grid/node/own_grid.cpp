@@ -24,6 +24,22 @@ bool is_in_place_of(const node_protocol::replica_address& other, const node_prot
   return catalog::endpoints_text(other.internal.view()) == catalog::endpoints_text(known.internal.view());
 }
 
+using objects_by_adapter = std::multimap<std::string_view, const catalog::encoded_proxy*>;
+
+node_protocol::server_names names_in(const descriptor::server_plan& plan, const objects_by_adapter& objects) {
+  node_protocol::server_names out{.application = plan.application, .adapters = plan.adapters};
+  for (const auto& adapter : plan.adapters) {
+    for (const auto& id : {adapter.id, adapter.replica_group}) {
+      for (auto [object, end] = objects.equal_range(id); object != end; ++object)
+        out.objects.push_back(*object->second);
+    }
+  }
+  if (plan.communicators.empty()) return out;
+  std::ranges::copy_if(plan.communicators.front().properties, std::back_inserter(out.service),
+                       [](const descriptor::property& entry) { return entry.name.starts_with("Muster.Service."); });
+  return out;
+}
+
 }  // namespace
 
 own_grid::own_grid(context& shared)
@@ -46,9 +62,26 @@ void own_grid::join(const uuid& new_database) {
   file_.note_change();
 }
 
-void own_grid::set_replicas(const std::vector<node_protocol::member>& all) {
-  if (all.size() > known_replicas_max || current_->replicas == all) return;
-  current_->replicas = all;
+void own_grid::set_replicas(std::vector<node_protocol::member> all, std::uint64_t term) {
+  auto& details = current_->details;
+  std::vector<std::string> unmet;
+  for (const auto& known : current_->replicas) {
+    const auto& name = known.address.name;
+    // A promotion by a restart gives a replica another name.
+    const auto is_it = [&](const node_protocol::member& listed) {
+      return listed.address.name == name || (!known.client.is_null() && listed.client == known.client);
+    };
+    const bool was_listed = term == details.listing_term && std::ranges::count(details.unmet_replicas, name) == 0;
+    if (was_listed || std::ranges::any_of(all, is_it)) continue;
+    all.push_back(known);
+    unmet.push_back(name);
+  }
+  const bool is_unchanged =
+      current_->replicas == all && details.listing_term == term && details.unmet_replicas == unmet;
+  if (all.size() > known_replicas_max || is_unchanged) return;
+  current_->replicas = std::move(all);
+  details.listing_term = term;
+  details.unmet_replicas = std::move(unmet);
   file_.note_change();
 }
 
@@ -119,17 +152,49 @@ void own_grid::note_servers(const node_protocol::assignment& message, const std:
   if (current_->servers != before) file_.note_change();
 }
 
-node_protocol::missing_changes own_grid::missing_changes(const replication::comparison& found) const {
+void own_grid::note_plans(const std::vector<descriptor::server_plan>& plans,
+                          const std::vector<catalog::encoded_proxy>& objects) {
+  objects_by_adapter by_adapter;
+  for (const auto& object : objects) by_adapter.emplace(object.view().adapter_id, &object);
+  auto& records = current_->details.servers;
+  std::erase_if(records, [this](const auto& entry) { return has_dropped(entry.first); });
+  for (const auto& plan : plans) {
+    if (plan.allocation != 0 && records.contains(plan.id)) continue;  // an allocation is no new version
+    const node_protocol::server_record record{node_protocol::fingerprint_of(plan), names_in(plan, by_adapter)};
+    if (std::exchange(records[plan.id], record) != record) file_.note_change();
+  }
+}
+
+bool own_grid::is_last_plan(const descriptor::server_plan& plan) const {
+  const auto found = current_->details.servers.find(plan.id);
+  return found != current_->details.servers.end() && found->second.fingerprint == node_protocol::fingerprint_of(plan);
+}
+
+std::set<std::string> own_grid::noted_servers() const {
+  std::set<std::string> out;
+  if (!current_->servers) return out;
+  for (const auto& [id, serial] : current_->servers->changed_at) out.insert(id);
+  return out;
+}
+
+node_protocol::missing_changes own_grid::missing_changes(const replication::comparison& found, bool is_outdated) const {
   using replication::shortfall;
   node_protocol::missing_changes out;
   const bool lacks = found.shortfall != shortfall::none && found.shortfall != shortfall::given_up;
-  if (lacks) out.history = history();
+  if (lacks || (found.relation == replication::relation::predecessor && !found.overrules)) out.history = history();
   if (!current_ || !current_->servers) return out;
   out.kept_servers = current_->servers->kept;
+  const auto add_names = [&, &records = current_->details.servers](const std::string& id) {
+    if (records.contains(id)) out.kept_names.emplace(id, records.at(id).names);
+  };
+  for (const auto& [id, application] : out.kept_servers) add_names(id);
   if (!lacks) return out;
+  // A replica of another term may be all that clients reach, and may stay so. A slave that lags will catch up.
+  const bool needs_names = is_outdated && !found.has_same_terms();
   for (const auto& [id, serial] : current_->servers->changed_at) {
-    if (out.changed_servers.size() == node_protocol::missing_changes::names_max) break;
-    if (serial > found.fork.value()) out.changed_servers.push_back(id);
+    if (serial <= found.fork.value()) continue;
+    if (out.changed_servers.size() < node_protocol::missing_changes::names_max) out.changed_servers.push_back(id);
+    if (needs_names) add_names(id);
   }
   return out;
 }

@@ -33,8 +33,9 @@ class own_grid {
   [[nodiscard]] std::optional<uuid> database() const;
   /// Forgets the former grid.
   void join(const uuid& new_database);
-  /// The master's list replaces the node's, so that a replica which was forgotten no longer counts.
-  void set_replicas(const std::vector<node_protocol::member>& all);
+  /// The master's list replaces the node's, so that a replica which was forgotten no longer counts. But a master
+  /// may never have met a replica, so it can drop only one that it has listed in its own `term`.
+  void set_replicas(std::vector<node_protocol::member> all, std::uint64_t term);
   void add_replicas(const std::vector<node_protocol::replica_address>& active);
   [[nodiscard]] std::size_t replica_count() const noexcept { return current_ ? current_->replicas.size() : 0; }
 
@@ -53,9 +54,17 @@ class own_grid {
   /// which has their applications.
   void note_servers(const node_protocol::assignment& message, const std::set<std::string>& unchanged,
                     const std::map<std::string, std::string>& kept);
+  /// Call it after `note_servers`, with the `server_notice::objects` of the assignment.
+  void note_plans(const std::vector<descriptor::server_plan>& plans,
+                  const std::vector<catalog::encoded_proxy>& objects);
+  /// Whether `note_plans` has last seen this very plan of its server.
+  [[nodiscard]] bool is_last_plan(const descriptor::server_plan& plan) const;
+  /// The ids of the servers in the last assignment, and of those that the node keeps.
+  [[nodiscard]] std::set<std::string> noted_servers() const;
   [[nodiscard]] bool keeps_servers() const { return current_ && current_->servers && !current_->servers->kept.empty(); }
   /// What to tell a replica of which `found` is the comparison.
-  [[nodiscard]] node_protocol::missing_changes missing_changes(const replication::comparison& found) const;
+  [[nodiscard]] node_protocol::missing_changes missing_changes(const replication::comparison& found,
+                                                               bool is_outdated) const;
 
   /// The names of the grid's replicas other than `name` and the active ones in its `status`.
   [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,

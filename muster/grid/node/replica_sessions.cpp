@@ -13,11 +13,10 @@ using replication::shortfall;
 using session_kind = node_protocol::session_event::kind;
 
 constexpr duration retry_delay_first = std::chrono::milliseconds{40};
-/// For its first 5 s, a replica holds back requests for nodes that have not reconnected yet. `retry_delay_max` must be
-/// shorter, so that this node reconnects in time.
-constexpr duration retry_delay_max = std::chrono::seconds{1};
-/// A master tells the node about each active replica. So a node that is connected to a master rarely needs to search
-/// for replicas: a search adds only the slaves that cannot reach the master.
+constexpr duration retry_delay_max = node_protocol::arrival_time / 5;
+/// A replica that returns may not reach the master, and then only a search finds it.
+constexpr duration search_delay_with_absentee = node_protocol::arrival_time / 2;
+/// A master tells the node about each active replica. So a node that hears it and all other replicas rarely searches.
 constexpr duration search_delay_with_master = std::chrono::seconds{15};
 constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
 constexpr duration handshake_timeout = std::chrono::seconds{5};
@@ -75,6 +74,7 @@ void replica_sessions::note_silence(replica& peer) {
   if (shared_.now < peer.silent_at) return;
   peer.silent_at = instant_never;
   peer.is_silent = true;
+  search_soon();
   shared_.tell_agent({session_kind::silent, *peer.link});
 }
 
@@ -180,8 +180,8 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
 }
 
 bool replica_sessions::may_remove(link_id link) const {
-  const auto& status = find(link)->status;
-  return status.is_master && status.log_position.term >= latest_term_;
+  const auto& peer = *find(link);
+  return is_believed_master(peer) && peer.status.log_position.term >= latest_term_;
 }
 
 // --- Links ---
@@ -256,13 +256,15 @@ void replica_sessions::search_soon() {
 
 void replica_sessions::search_if_due() {
   if (shared_.now < search_at_) return;
-  const bool has_master = source_ && replica_of(*source_).status.is_master;
+  const bool has_master = hears_source() && replica_of(*source_).status.is_master && !was_source_outdated_;
   shared_.effects.wants_search = true;
   for (const auto& [endpoints, peer] : replicas_) {
     if (peer.is_open) shared_.effects.connected_replicas.insert(endpoints);
   }
-  search_at_ =
-      shared_.now + search_backoff_.next(has_master ? search_delay_with_master : retry_delay_max, shared_.random);
+  const auto is_heard = [](const auto& entry) { return entry.second.is_open && !entry.second.is_silent; };
+  const bool hears_all = std::cmp_greater_equal(std::ranges::count_if(replicas_, is_heard), grid_.replica_count());
+  const auto delay_with_master = hears_all ? search_delay_with_master : search_delay_with_absentee;
+  search_at_ = shared_.now + search_backoff_.next(has_master ? delay_with_master : retry_delay_max, shared_.random);
   if (!warn_at_ || shared_.now < *warn_at_) return;
   warn_at_.reset();
   shared_.effects.events.push_back(event{severity::warning, "no_replica"}.with(
@@ -357,22 +359,32 @@ void replica_sessions::dismiss(replica& peer, const uuid& other_database) {
 void replica_sessions::learn_replicas_from(const replica& peer) {
   if (!grid_.database()) return;
   if (is_stranger(peer.status)) return grid_.note_stranger(peer.status);
-  if (!peer.members.empty() && may_be_source(peer)) grid_.set_replicas(peer.members);
+  if (!peer.members.empty() && is_believed_master(peer) && may_be_source(peer)) {
+    grid_.set_replicas(peer.members, peer.status.log_position.term);
+  }
   grid_.add_replicas(peer.status.replicas);
 }
 
 bool replica_sessions::is_outdated(const replica& peer) const {
   const auto found = grid_.compare_with(peer.status);
   switch (found.shortfall) {
-    case shortfall::none: return false;
+    case shortfall::none:
+      // A slave of an earlier term may have changes that the later term has given up.
+      return !peer.status.is_master && found.relation == replication::relation::predecessor &&
+             found.copy == replication::copy_side::neither && peer.status.log_position.serial > found.fork.value();
     case shortfall::lag:
+      // A master that was replaced stays so, even if all replicas follow it again or one has its successor's name.
+      if (found.relation == replication::relation::predecessor) return true;
+      [[fallthrough]];
     case shortfall::by_copy:
       // Such a master has a database from a backup. That is the operator's wish if no other replica is left.
       return !peer.status.is_master || !keepers_beside(peer).empty();
     case shortfall::by_promotion:
     case shortfall::given_up:
-      // A master may have been promoted without knowing the later terms. A slave may just be left over.
-      return !peer.status.is_master && found.relation != replication::relation::successor;
+      // A master may have been promoted without knowing the later terms. A slave may just be left over, or
+      // know its master's term long before it has that master's data.
+      return !peer.status.is_master && (found.relation != replication::relation::successor ||
+                                        peer.status.log_position.serial + 1 < peer.status.terms.back().first_serial);
   }
   return false;
 }
@@ -387,7 +399,8 @@ void replica_sessions::review(replica& peer) {
     shared_.tell_agent({is_late ? session_kind::outdated : session_kind::believed, *peer.link});
   }
   complain_about_master(peer);
-  auto missing = grid_.missing_changes(found);
+  auto missing = grid_.missing_changes(found, peer.is_outdated);
+  if (peer.version < node_protocol::version_with_kept_names) missing.kept_names.clear();
   if (peer.version < node_protocol::version_with_missing_changes || missing == peer.last_told) return;
   peer.last_told = missing;
   shared_.effects.messages.push_back({*peer.link, std::move(missing)});
@@ -395,18 +408,21 @@ void replica_sessions::review(replica& peer) {
 
 // Otherwise the grid would look healthy while no change reaches this node.
 void replica_sessions::complain_about_master(const replica& peer) {
-  const auto is_believed_master = [](const auto& entry) {
+  const auto is_current_master = [](const auto& entry) {
     return entry.second.is_open && entry.second.status.is_master && !entry.second.is_outdated;
   };
-  if (std::ranges::any_of(replicas_, is_believed_master)) {
+  const auto is_master = [](const auto& entry) { return entry.second.status.is_master; };
+  if (std::ranges::any_of(replicas_, is_current_master) || std::ranges::none_of(replicas_, is_master)) {
     if (std::exchange(complains_about_master_, false)) complain(/*text=*/{});
   } else if (peer.status.is_master) {
     complains_about_master_ = true;
-    complain_about(
-        peer, fmt::format(
-                  "node '{0}' stays with replica '{1}', because '{2}' lacks changes that the node has seen; "
-                  "bring that replica back, or give those changes up: '{2}' is the master, so restart it with --force",
-                  shared_.settings.facts.name, fmt::join(keepers_beside(peer), "', '"), peer.name));
+    const auto keepers = keepers_beside(peer);
+    const auto keeper =
+        keepers.empty() ? std::string{"the later master"} : fmt::format("replica '{}'", fmt::join(keepers, "', '"));
+    complain_about(peer, fmt::format("node '{0}' stays with {1}, because '{2}' lacks changes that the node has seen; "
+                                     "bring that replica back, or give up those changes and their programs: "
+                                     "'{2}' is the master, so restart it with --force",
+                                     shared_.settings.facts.name, keeper, peer.name));
   }
 }
 
@@ -433,8 +449,7 @@ bool replica_sessions::may_be_source(const replica& peer) const {
     return false;
   }
   const auto& position = peer.status.log_position;
-  if (peer.status.is_master) {
-    if (is_outdated(peer)) return false;
+  if (is_believed_master(peer)) {
     // If another replica reports a later term of the same database, this master has been deposed.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other = entry.second.status;
@@ -442,7 +457,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
              other.log_position.term > position.term;
     });
   }
-  // After a power cut, an outdated slave's plans are better than none; see `keep_newer_servers`.
+  // After a power cut, an outdated replica's plans are better than none; see `keep_newer_servers`.
+  if (peer.status.is_master && applied_position_ && peer.link != source_) return false;
   if (applied_position_ && grid_.compare_with(peer.status).shortfall == shortfall::by_copy) return false;
   if (applied_position_ && applied_position_->database == grid_.database()) {
     return std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
@@ -457,10 +473,11 @@ void replica_sessions::choose_source() {
     const auto& position = peer.status.log_position;
     const bool is_preferred = grid_.database() || peer.is_named;
     const bool is_source = peer.link == source_;
+    const bool is_master = is_believed_master(peer);
     // A second master in the same chosen term is a copy, or has been replaced by one. They settle that themselves.
-    const bool stays = is_source && peer.status.is_master;
-    return std::tuple{peer.status.is_master, is_preferred, chosen_term_of(peer.status), stays, position.term,
-                      position.serial,       is_source};
+    const bool stays = is_source && is_master;
+    return std::tuple{is_master,       is_preferred, chosen_term_of(peer.status), stays, position.term,
+                      position.serial, is_source};
   };
   const replica* best = nullptr;
   for (const auto& [endpoints, peer] : replicas_) {

@@ -104,6 +104,9 @@ class replica_sessions {
   bool dismiss_if_outdated_copy(replica& peer);
   /// Whether the replica lacks changes that it, or another replica, may yet get.
   [[nodiscard]] bool is_outdated(const replica& peer) const;
+  [[nodiscard]] bool is_believed_master(const replica& peer) const {
+    return peer.status.is_master && !is_outdated(peer);
+  }
   /// Call it when the replica has shown its history. Tells the agent and the replica what follows from that.
   void review(replica& peer);
   /// Learns the source's history, or subscribes again if its last complete assignment no longer fits that.

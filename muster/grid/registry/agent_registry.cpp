@@ -21,6 +21,7 @@ void agent_registry::publish() {
 void agent_registry::serve() {
   const auto state = ports_.publisher.current();
   update_facts(*state);
+  hub_.handle_standing(state->is_outdated, ports_.strand.now());
   auto effects = hub_.poll_ready(state->services, state->knows_services, facts_, ports_.strand.now());
   for (const auto& entry : effects.events) ports_.log.write(entry);
   for (auto& [links, content] : effects.messages) {

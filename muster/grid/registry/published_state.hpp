@@ -35,6 +35,7 @@ struct replica_list {
 /// of the role or of the replicas makes a new one. A reader keeps its `shared_ptr` to the state while it reads.
 struct published_state {
   locator::view view;
+  std::shared_ptr<const locator::view> view_with_kept;  ///< null unless there are `services::kept_programs`
   deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
   /// This replica and those that it remembers. Never null while it accepts changes.
@@ -48,6 +49,10 @@ struct published_state {
   bool accepts_changes{false};
   /// See `replication::replica::is_cut_off`.
   bool is_cut_off{false};
+  /// See `replication::replica::is_outdated`.
+  bool is_outdated{false};
+  /// The client endpoints of `replication::replica::better_replica`; null without one.
+  catalog::encoded_proxy better_replica;
   /// On a slave, the name of the master that it follows. On a master, its own name. Empty if there is no master.
   std::string master_name;
   /// Equal to `master_name` if that is set. Otherwise the last known master, which is remembered across restarts. Error
@@ -67,8 +72,15 @@ struct published_state {
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
   bool is_stalled{false};                                  ///< see `publisher::show_stall`
-  bool is_stuck{false};                                    ///< it is stalled, and another master has taken over
   bool is_moving{false};                                   ///< from IceGrid
+
+  /// It is stalled, and another master has taken over.
+  [[nodiscard]] bool is_stuck() const noexcept {
+    return is_stalled && role == replication::role::slave && phase == replication::phase::stepped_down;
+  }
+
+  /// What clients find. Administrators see only `view`.
+  [[nodiscard]] const locator::view& client_view() const noexcept { return view_with_kept ? *view_with_kept : view; }
 
   /// Whether a change can be made here now, or be passed on to a master that can make it.
   [[nodiscard]] bool is_writable() const {

@@ -22,6 +22,17 @@ std::map<std::string, service_instance> instances_of(const replica_list& list) {
   return out;
 }
 
+/// `icegridadmin` logs in where it has asked if that replica calls itself `Registry`, wherever the locator leads.
+bool is_shown_as_master(const replication::replica& replica) {
+  return replica.own_role() == replication::role::master && !replica.better_replica();
+}
+
+catalog::encoded_proxy better_replica_of(const replication::replica& replica) {
+  const auto& better = replica.better_replica();
+  if (!better) return {};
+  return decode_replica_endpoints(better->endpoints).value_or(replica_endpoints{}).published.client;
+}
+
 }  // namespace
 
 publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
@@ -60,6 +71,8 @@ void publisher::republish() {
   state->is_serving = driver_.is_serving();
   state->accepts_changes = replica.accepts_changes();
   state->is_cut_off = replica.is_cut_off();
+  state->is_outdated = replica.is_outdated();
+  state->better_replica = better_replica_of(replica);
   update_members();
   state->members = members_;
   if (state->role == replication::role::master) {
@@ -75,15 +88,10 @@ void publisher::republish() {
   state->serial = replica.history().last;
   state->has_lost_database = replica.has_lost_database();
   state->is_just_restored = replica.is_just_restored();
-  state->trouble = trouble_ = replica.trouble();
+  state->trouble = replica.trouble();
   state->problems = tracker_.current();
   // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
-  if (state->is_serving) {
-    services_.update({state->view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){}, agents_,
-                      replica_instances_},
-                     wall_clock_ms_());
-    for (const auto& entry : services_.poll_events()) log_.write(entry);
-  }
+  if (state->is_serving) update_services(*state);
   state->services = services_.current();
   state->knows_services = knows_services_;
   state->cluster = cluster_;
@@ -92,6 +100,17 @@ void publisher::republish() {
   problems_.log_new(state->view.state, log_);
   on_published_(*state);
   current_.store(std::move(state), std::memory_order_release);
+}
+
+void publisher::update_services(published_state& state) {
+  services::view_inputs inputs{state.view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){},
+                               agents_, replica_instances_};
+  if (kept_.add_to(inputs.stored, inputs.grid)) {
+    state.view_with_kept =
+        std::make_shared<const locator::view>(locator::view{inputs.stored, builtins_, inputs.grid.activity});
+  }
+  services_.update(std::move(inputs), wall_clock_ms_());
+  for (const auto& entry : services_.poll_events()) log_.write(entry);
 }
 
 void publisher::update_members() {
@@ -112,7 +131,12 @@ void publisher::update_members() {
 void publisher::republish_if_trouble_changed() {
   const auto& replica = driver_.replica();
   const auto state = current();
-  if (replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
+  const bool is_master = is_shown_as_master(replica);
+  if (const auto* own = replicas_->find(name_); own != nullptr && own->published.is_master != is_master) {
+    return set_replicas(replica_set_);
+  }
+  if (replica.is_outdated() != state->is_outdated || better_replica_of(replica) != state->better_replica ||
+      replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
       replica.is_cut_off() != state->is_cut_off) {
     republish();
   }
@@ -132,7 +156,9 @@ void publisher::show_stall(std::shared_ptr<const published_state> seen, const st
     state->role = replication::role::slave;
     state->phase = replication::phase::stepped_down;
     state->accepts_changes = false;
-    state->is_stuck = true;
+    state->is_outdated = true;
+    state->view_with_kept.reset();
+    if (const auto* master = seen->replicas->find(successor)) state->better_replica = master->published.client;
     state->master_name = state->last_master_name = successor;
     state->trouble += fmt::format(", and '{}' has taken over", successor);
   }
@@ -194,7 +220,7 @@ std::vector<problems::replica_view> publisher::replica_views() const {
        // A slave with a full disk has left its master, which is no sign that the master is gone.
        .lacks_master = state->master_name.empty() &&
                        !(state->role == replication::role::slave && driver_.replica().has_storage_trouble()),
-       .trouble = trouble_}};
+       .trouble = driver_.replica().trouble()}};
   for (const auto& replica : replicas_->replicas) {
     if (replica.published.name == name_) continue;
     views.push_back(
@@ -235,6 +261,7 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
     view_of(name, active).dispute = text;
   }
   for (const auto& replica : replicas_->replicas) {
+    view_of(replica.published.name, active).undecided_tail = replica.undecided_tail;
     view_of(replica.published.name, active).ignores_revocations =
         !own_endpoints_.revoked.empty() && replica.published.name != name_ &&
         !is_at_least(replica.condition.version, release_with_revocations);
@@ -299,7 +326,7 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
   const auto own_entry =
       std::ranges::find(active_replicas, own_endpoints_.published.name, &locator::active_replica::name);
   auto own_copy = own_endpoints_;
-  own_copy.published.is_master = driver_.replica().own_role() == replication::role::master;
+  own_copy.published.is_master = is_shown_as_master(driver_.replica());
   if (own_entry == active_replicas.end()) {
     active_replicas.push_back(own_copy.published);
     list->replicas.push_back(std::move(own_copy));

@@ -11,6 +11,7 @@
 #include "muster/grid/registry/application_problems.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/services/kept_programs.hpp"
 #include "muster/grid/services/problems/problem_tracker.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
@@ -73,6 +74,7 @@ class publisher {
   /// `replica_views`, and what the master says about its slaves.
   [[nodiscard]] std::vector<problems::replica_view> examined_replicas() const;
   void update_members();
+  void update_services(published_state& state);
 
   std::string instance_name_;
   std::string name_;
@@ -93,13 +95,13 @@ class publisher {
   agents::lost_agents lost_agents_;
   std::shared_ptr<const std::vector<node_protocol::member>> members_;
   std::vector<replication::replica_info> known_replicas_;  ///< those from which `members_` was made
+  services::kept_programs kept_{instance_name_};
   services::view_builder services_;
   bool knows_services_{false};
   std::optional<std::string> move_trouble_;
   application_problems problems_;
   problems::problem_tracker tracker_;
   bool is_examined_{false};       ///< `tracker_` has seen the current state
-  std::string trouble_;           ///< `published_state::trouble`
   std::string last_master_name_;  ///< `published_state::last_master_name`
   std::atomic<std::shared_ptr<const published_state>> current_;
 };

@@ -108,8 +108,8 @@ void registrar::register_process(process_registration registration, registration
 
 registration_outcome registrar::check_caller(const adapter_registration& registration) const {
   const auto state = publisher_.current();
-  const auto* adapter = state->view.state.find_deployed_adapter(registration.adapter_id);
-  const auto* server = adapter != nullptr ? state->view.state.find_server(adapter->entry.server) : nullptr;
+  const auto* adapter = state->client_view().state.find_deployed_adapter(registration.adapter_id);
+  const auto* server = adapter != nullptr ? state->client_view().state.find_server(adapter->entry.server) : nullptr;
   if (!registration.caller || server == nullptr) return {};
   // `pass_to_node` ignores the removal by a server's process on its former node.
   if (registration.proxy.is_null() && state->nodes.leaving_servers.find(server->id()) != nullptr) return {};
@@ -118,7 +118,7 @@ registration_outcome registrar::check_caller(const adapter_registration& registr
 
 registration_outcome registrar::check_caller(const process_registration& registration) const {
   const auto state = publisher_.current();
-  const auto* server = state->view.state.find_server(registration.server_id);
+  const auto* server = state->client_view().state.find_server(registration.server_id);
   if (!registration.caller || server == nullptr) return {};
   auto allowed = may_speak_for(*registration.caller, server->entry, /*adapter=*/{}, *state, machines_);
   if (!allowed) log_.write(event{severity::warning, "registration_refused"}.with("message", allowed.error().reason));
@@ -128,7 +128,14 @@ registration_outcome registrar::check_caller(const process_registration& registr
 bool registrar::pass_to_node(const adapter_registration& registration, registration_done& done) {
   const auto state = publisher_.current();
   const auto* deployed = state->view.state.find_deployed_adapter(registration.adapter_id);
-  if (deployed == nullptr) return false;
+  if (deployed == nullptr) {
+    const auto* kept = state->client_view().state.find_deployed_adapter(registration.adapter_id);
+    if (kept == nullptr) return false;
+    // Without a server's id, the node looks for the server that has this adapter.
+    nodes_.send(kept->entry.node, node_protocol::register_adapter{"", registration.adapter_id, registration.proxy},
+                to_request_done(std::move(done), registration_failure::adapter_unknown));
+    return true;
+  }
   const auto& adapter = deployed->entry;
   if (auto allowed = may_register_deployed(adapter, registration); !allowed) {
     done(std::move(allowed));
@@ -144,7 +151,8 @@ bool registrar::pass_to_node(const adapter_registration& registration, registrat
 }
 
 bool registrar::pass_to_node(const process_registration& registration, registration_done& done) {
-  const auto* server = driver_.machine().published().find_server(registration.server_id);
+  const auto state = publisher_.current();
+  const auto* server = state->client_view().state.find_server(registration.server_id);
   if (server == nullptr) return false;
   nodes_.send(server->entry.node, node_protocol::register_process{registration.server_id, registration.process},
               to_request_done(std::move(done), registration_failure::server_unknown));

@@ -36,8 +36,10 @@ void put_members(byte_writer& out, const replica_endpoints& endpoints) {
   }
   out.size(roster.forgotten.size());
   for (const auto& name : roster.forgotten) out.string(name);
-  if (!endpoints.disputes.empty() || !endpoints.revoked.empty()) put_texts(out, endpoints.disputes);
-  if (!endpoints.revoked.empty()) out.blob(trust::encode_revocations(endpoints.revoked));
+  const bool has_more = !endpoints.revoked.empty() || !endpoints.undecided_tail.empty();
+  if (!endpoints.disputes.empty() || has_more) put_texts(out, endpoints.disputes);
+  if (has_more) out.blob(trust::encode_revocations(endpoints.revoked));
+  if (!endpoints.undecided_tail.empty()) out.string(endpoints.undecided_tail);
 }
 
 void get_members(byte_reader& in, replica_endpoints& out) {
@@ -50,6 +52,7 @@ void get_members(byte_reader& in, replica_endpoints& out) {
   for (auto left = in.count(); left != 0 && !in.failed(); --left) out.roster.forgotten.emplace_back(in.string());
   get_texts(in, out.disputes);
   out.revoked = trust::decode_revocations(in.blob());
+  out.undecided_tail = in.string();
 }
 
 }  // namespace
@@ -74,7 +77,8 @@ bytes encode(const replica_endpoints& endpoints) {
     out.string(endpoints.url);
     for (const auto& user : endpoints.rollout_users) out.string(user);
     const bool has_members = !endpoints.slaves.empty() || endpoints.roster.started_ms != 0 ||
-                             !endpoints.disputes.empty() || !endpoints.revoked.empty();
+                             !endpoints.disputes.empty() || !endpoints.revoked.empty() ||
+                             !endpoints.undecided_tail.empty();
     if (endpoints.refuses_changes || has_members) out.u8(endpoints.refuses_changes ? 1 : 0);
     if (has_members) put_members(out, endpoints);
   }

@@ -33,6 +33,8 @@ struct replica_endpoints {
   agents::roster_summary roster{};
   std::map<std::string, std::string> disputes{};  ///< see `replica::open_disputes`
   trust::revocations revoked{};                   ///< releases before 0.5.0 send none
+  /// The first of `diverged_tail_files::find_undecided`. Releases before 0.6.0 send none.
+  std::string undecided_tail{};
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

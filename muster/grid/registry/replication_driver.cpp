@@ -149,6 +149,14 @@ void replication_driver::handle_message(replication::peer_id from, replication::
 
 void replication_driver::tick(instant now) {
   if (now >= replica_->next_deadline()) replica_->handle_tick(now);
+  if (now >= tails_due_) look_at_tails(now);
+}
+
+// An operator's decision only changes a file, so the driver keeps looking while one is awaited.
+void replication_driver::look_at_tails(instant now) {
+  const auto found = tails_.find_undecided();
+  if (found) undecided_tail_ = found->empty() ? "" : found->front();
+  tails_due_ = found && found->empty() ? instant_never : now + std::chrono::seconds{1};
 }
 
 // --- Effects ---
@@ -197,6 +205,7 @@ void replication_driver::perform(replication::ready& effects) {
   if (effects.tail) {
     auto saved = tails_.save(*effects.tail);
     if (saved) metrics_.count_saved_diverged_tail();
+    look_at_tails(strand_.now());
     replica_->handle_tail_saved(saved, strand_.now());
   }
   if (effects.persist) persist(std::move(*effects.persist));

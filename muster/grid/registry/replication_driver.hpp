@@ -55,6 +55,9 @@ class replication_driver {
   /// Whether this replica has a database and has completed its start, so that it may answer clients.
   [[nodiscard]] bool is_serving() const;
 
+  /// The first of `diverged_tail_files::find_undecided`; empty if there is none.
+  [[nodiscard]] const std::string& undecided_tail() const noexcept { return undecided_tail_; }
+
   /// Whether a change is certain to have no effect if it is proposed now.
   [[nodiscard]] bool is_no_op(const catalog::change& change) const;
   /// `done` gets the change's serial once all active replicas have the change, or an error (see `service::propose`).
@@ -67,6 +70,7 @@ class replication_driver {
   void handle_message(replication::peer_id from, replication::message message);
 
   void tick(instant now);
+  [[nodiscard]] instant next_deadline() const { return std::min(replica_->next_deadline(), tails_due_); }
   /// Performs effects until the core has no more.
   void perform_effects();
   /// Takes the core's effects, but performs only the answers to callers. Use it after the core has stopped.
@@ -83,6 +87,7 @@ class replication_driver {
   replication::ticket add_waiter(waiter caller);
   void perform(replication::ready& effects);
   void answer(std::vector<replication::completion> completions);
+  void look_at_tails(instant now);
   void persist(replication::commit commit);
   void report(const replication::event& core_event);
   void trace(const replication::message& message, message_direction direction, replication::peer_id peer);
@@ -102,6 +107,8 @@ class replication_driver {
   std::unique_ptr<replication::replica> replica_;
   boost::unordered_flat_map<std::uint64_t, waiter> waiters_;  ///< by ticket
   std::uint64_t last_ticket_{0};
+  std::string undecided_tail_;
+  instant tails_due_{};
   bool has_served_{false};  ///< a change of role passes the phases of a start, but the data stays good
 };
 

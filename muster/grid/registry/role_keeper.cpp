@@ -14,9 +14,34 @@ namespace muster::registry {
 void role_keeper::turn(instant now) {
   const auto& replica = ports_.driver.replica();
   last_contact_ = replica.accepts_changes() ? now : std::max(last_contact_.load(), replica.last_contact());
-  if (nodes_arrive_at_ == instant_never && ports_.driver.is_serving()) nodes_arrive_at_ = now + arrival_timeout_;
+  if (nodes_arrive_at_ == instant_never && ports_.driver.is_serving()) {
+    nodes_arrive_at_ = std::max(now, old_sessions_end_) + arrival_timeout_;
+  }
   if (held_promotion_ && now >= nodes_arrive_at_) ports_.strand.post(std::exchange(held_promotion_, nullptr));
   forget_with_master(now);
+  listen_to_nodes(now);
+}
+
+void role_keeper::handle_listening() {
+  ports_.strand.post([this] { ports_.driver.replica().handle_listening(ports_.strand.now()); });
+}
+
+void role_keeper::listen_to_nodes(instant now) {
+  auto& replica = ports_.driver.replica();
+  const bool is_master = replica.current_phase() == replication::phase::serving;
+  const auto told = is_master ? ports_.publisher.current()->nodes.missing_changes : decltype(heard_from_nodes_){};
+  if (std::exchange(heard_from_nodes_, told).is_same_as(told)) return;
+  std::string trouble;
+  for (const auto& node : told) {
+    const auto seen = to_history(replica.history().database, node.value->history);
+    if (!compare(replica.history(), seen).is_successor()) continue;
+    trouble = fmt::format(
+        "node '{}' has seen a master in the later term {}, which this master does not reach; bring that replica back",
+        node.id(), seen.terms.current());
+    break;
+  }
+  replica.handle_later_term(std::move(trouble), now);
+  ports_.publisher.republish_if_trouble_changed();
 }
 
 duration role_keeper::staleness() const {

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "muster/grid/deployment/options.hpp"
 #include "muster/grid/registry/publisher.hpp"
 
 namespace muster::registry {
@@ -23,9 +24,13 @@ class role_keeper {
     registry::publisher& publisher;
   };
 
-  /// Nodes need `arrival_timeout` to connect to a replica that has begun to serve.
-  role_keeper(const ports& dependencies, duration arrival_timeout)
-      : ports_{dependencies}, arrival_timeout_{arrival_timeout} {}
+  role_keeper(const ports& dependencies, const deployment::options& nodes)
+      : ports_{dependencies},
+        arrival_timeout_{nodes.arrival_timeout},
+        old_sessions_end_{instant{} + std::min<duration>(nodes.session_timeout, std::chrono::seconds{30})} {}
+
+  /// See `replica::handle_listening`. Call it when the client endpoints are bound, and before their first request.
+  void handle_listening();
 
   /// See `replica::handle_promotion`. Also fails during a rollout, while a replica is too old, and without `force` if a
   /// node has seen changes that this replica lacks.
@@ -50,12 +55,17 @@ class role_keeper {
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;
   [[nodiscard]] result<void> check_against_nodes() const;
   [[nodiscard]] result<void> check_against_old_nodes() const;
+  /// Tells the core if a node has seen a later term than this master's.
+  void listen_to_nodes(instant now);
   void forget_with_master(instant now);
   /// The end of the turn publishes the new roles, which the caller must then see.
   [[nodiscard]] change_done after_turn(change_done answer) const;
 
   const ports ports_;
   const duration arrival_timeout_;
+  /// The clock begins at the boot. Until then a node may take its session from before a power cut for open.
+  const instant old_sessions_end_;
+  decltype(deployment::grid_state::missing_changes) heard_from_nodes_;
   instant nodes_arrive_at_{instant_never};
   std::function<void()> held_promotion_;
   std::atomic<instant> last_contact_{instant::min()};  ///< with a master, which may have been this replica

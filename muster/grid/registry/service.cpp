@@ -112,7 +112,7 @@ service::service(const service_options& options, const ports& dependencies, std:
       registrar_{{name_, options.dynamic_registration, options.nodes.is_moving},
                  {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_,
                   trust_.machines()}},
-      roles_{{dependencies.strand, driver_, publisher_}, options.nodes.arrival_timeout},
+      roles_{{dependencies.strand, driver_, publisher_}, options.nodes},
       accepts_deployments_{options.accepts_deployments} {}
 
 service::~service() = default;
@@ -191,6 +191,7 @@ void service::turn() {
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
   // That must hold for the first client too, so this call comes before `on_serving`.
   nodes_.turn(current(), driver_.replica().history());
+  roles_.turn(now);
   allocations_->turn();
   follow_services();
   trust_.turn(now);
@@ -202,14 +203,13 @@ void service::turn() {
   }
   serve_observers();
   audit_.tick(now);
-  strand_.wake_at(std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
+  strand_.wake_at(std::min({driver_.next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
                             audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
                             agents_.next_deadline(), roles_.next_deadline(), trust_.next_deadline()}));
 }
 
 void service::follow_role(instant now) {
   const auto& replica = driver_.replica();
-  roles_.turn(now);
   if (const auto database = replica.history().database; driver_.is_serving() && database != served_database_) {
     if (!std::exchange(served_database_, database).is_none()) on_other_database_(database);
   }
@@ -257,7 +257,7 @@ void service::announce_members(instant now) {
   auto disputes = replica.open_disputes(now);
   const auto& announced = publisher_.own_endpoints();
   if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes &&
-      trust_.revoked() == announced.revoked) {
+      trust_.revoked() == announced.revoked && driver_.undecided_tail() == announced.undecided_tail) {
     return;
   }
   auto endpoints = announced;
@@ -265,6 +265,7 @@ void service::announce_members(instant now) {
   endpoints.slaves = std::move(slaves);
   endpoints.roster = roster;
   endpoints.revoked = trust_.revoked();
+  endpoints.undecided_tail = driver_.undecided_tail();
   announce(endpoints);
   strand_.post([] {});  // the next turn sends it
 }

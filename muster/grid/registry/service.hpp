@@ -186,7 +186,8 @@ class service {
 
   void propose_here(catalog::change change, change_done done);
   void follow_services();
-  /// Tells the other replicas which slaves and agents this one misses, whose data it disputes, and whom it has revoked.
+  /// Tells the other replicas which slaves and agents this one misses, whose data it disputes, whom it has revoked,
+  /// and what it has set aside.
   void announce_members(instant now);
   void follow_role(instant now);
   void publish_batch();

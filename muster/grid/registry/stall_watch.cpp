@@ -13,7 +13,7 @@ void stall_watch::look(instant now) {
   if (!state->is_stalled && now - pinged_at_ >= node_protocol::disk_patience) {
     return replica_.show_stall(state, /*successor=*/{});
   }
-  if (arbiter_ == nullptr || (state->role != replication::role::master && !state->is_stuck)) return;
+  if (arbiter_ == nullptr || (state->role != replication::role::master && !state->is_stuck())) return;
   arbiter_->read([&replica = replica_, state](const result<arbiter::record>& answer) {
     const auto record = replication::parse_grid_record(answer ? answer->value : "");
     if (record && record->term.number > state->term.number) replica.show_stall(state, record->holder.name);

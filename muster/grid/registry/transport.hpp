@@ -46,6 +46,8 @@ class diverged_tail_files {
   virtual ~diverged_tail_files() = default;
 
   [[nodiscard]] virtual result<std::string> save(const replication::save_tail& tail) = 0;
+  /// The paths of the tails with `save_tail::needs_decision` that no operator has applied or discarded yet.
+  [[nodiscard]] virtual result<std::vector<std::string>> find_undecided() = 0;
 };
 
 }  // namespace muster::registry

@@ -23,7 +23,8 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
   if (!common_version(shared_.options.versions, received.from.versions)) {
     return objection{refusal::no_common_version, no_common_version_message(self, received.from)};
   }
-  const bool has_started = shared_.is_master_now() || shared_.phase == phase::stepped_down || self.role == role::slave;
+  const bool has_started =
+      shared_.is_master_now() || shared_.phase() == phase::stepped_down || self.role == role::slave;
   if (received.purpose == open_purpose::copy) {
     if (!self.history.has_database() || !has_started) {
       return objection{refusal::not_ready, fmt::format("replica '{}' has no database to copy yet", self.name)};
@@ -32,7 +33,7 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     if (self.role != role::master) {
       return objection{refusal::not_master, fmt::format("replica '{}' is a slave, not a master", self.name)};
     }
-    if (shared_.phase == phase::stepped_down) {
+    if (shared_.phase() == phase::stepped_down) {
       return objection{refusal::stepped_down,
                        fmt::format("master '{}' accepts no more changes: {}", self.name, shared_.trouble)};
     }
@@ -40,7 +41,7 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
       return objection{refusal::not_ready, fmt::format("master '{}' is starting", self.name)};
     }
     // As in IceGrid, a read-only master accepts no slaves: the operator wants to inspect its data before it spreads.
-    if (shared_.phase == phase::read_only) {
+    if (shared_.phase() == phase::read_only) {
       return objection{refusal::session_unwanted,
                        fmt::format("master '{}' was started with --readonly: slaves can synchronize with it only after "
                                    "a restart without this option",

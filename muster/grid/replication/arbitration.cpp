@@ -103,7 +103,7 @@ void arbitration::proceed(instant now) {
   is_cut_off_ = !in_sync_ && sighting_.is_out_of_reach(follower_.last_contact(), now);
   if (!in_sync_) {
     proceed_as_slave(now);
-  } else if (shared_.phase == phase::serving && !successor()) {
+  } else if (shared_.phase() == phase::serving && !successor()) {
     proceed_as_holder(now);
   } else {
     return;  // the role is changing
@@ -143,7 +143,7 @@ void arbitration::consider_renewal(instant now) {
 // Without the record, only an operator or the other replicas can tell a master that it has not been replaced.
 bool arbitration::may_write_anew(instant now) {
   if (order_ && order_->mandate >= mandate::promotion) return true;
-  if (!leader_ || shared_.phase != phase::serving) return false;
+  if (!leader_ || shared_.phase() != phase::serving) return false;
   const duration fresh_for = shared_.options.discovery_timeout + shared_.options.takeover_timeout / 2;
   if (term_check_began_at_ && now - *term_check_began_at_ <= fresh_for) return leader_->has_passed_term_check(now);
   term_check_began_at_ = now;

@@ -1,9 +1,25 @@
 #include "muster/grid/replication/disputes.hpp"
 
 #include "muster/grid/replication/copy_checks.hpp"
+#include "muster/grid/replication/history_checks.hpp"
 
 namespace muster::replication {
 namespace {
+
+constexpr std::string_view rows_lead = "its rows differ";
+
+/// Why `other` cannot follow its successor `self`. Empty if it can, or if `self` refuses it and so reports it anyway.
+std::string find_obstacle(const self_description& self, const self_description& other) {
+  if (!is_serving_master(self) || !compare(other.history, self.history).is_successor()) return "";
+  if (other.name == self.name && other.role == role::master && other.phase != phase::read_only) {
+    return "a former master has this name too, so it cannot follow; restart it with an IceGrid.Registry.ReplicaName of "
+           "its own";
+  }
+  const auto verdict = check_follow(other, self);
+  if (other.phase != phase::refused || verdict.refused || !verdict.has_tail) return "";
+  return "it cannot save the changes that only it has, and its log says why; to give them up, keep a "
+         "`muster db backup` of it, and start it once with --initdb-from-replica";
+}
 
 /// An empty text if the two agree, and nothing if that cannot be told now.
 std::optional<std::string> find_dispute(const self_description& self, const self_description& other) {
@@ -20,9 +36,9 @@ std::optional<std::string> find_dispute(const self_description& self, const self
   if (other.history.last != found.fork || self.history.last != found.fork) return std::nullopt;
   if (self.evidence.digest == other.evidence.digest) return "";
   return fmt::format(
-      "its rows differ from those of '{}' after the same change; compare their `muster db export`, and start the wrong "
+      "{} from those of '{}' after the same change; compare their `muster db export`, and start the wrong "
       "one once with --initdb-from-replica; if that is the master, first promote a slave",
-      self.name);
+      rows_lead, self.name);
 }
 
 }  // namespace
@@ -35,15 +51,19 @@ void disputes::observe(const self_description& other, instant now) {
     return now >= entry.second.ends_at || is_replaced;
   });
   if (!shared_.history().has_database()) return;
-  const auto found = find_dispute(shared_.describe_self(), other);
-  if (found && found->empty()) {
+  const auto self = shared_.describe_self();
+  const auto obstacle = find_obstacle(self, other);
+  const auto found = obstacle.empty() ? find_dispute(self, other) : obstacle;
+  const auto earlier = by_incarnation_.find(other.incarnation);
+  const bool is_over = found ? found->empty() : earlier != by_incarnation_.end() && !earlier->second.is_about_rows;
+  if (is_over) {
     by_incarnation_.erase(other.incarnation);
     return;
   }
   if (found && !by_incarnation_.contains(other.incarnation) &&
       by_incarnation_.size() < shared_.options.known_replicas_max) {
     const auto message = *found + shared_.location_suffix(other);
-    by_incarnation_[other.incarnation] = {other.name, message, now};
+    by_incarnation_[other.incarnation] = {other.name, message, found->starts_with(rows_lead), now};
     shared_.report(event_kind::data_differs, other.name, message);
   }
   // A master announces itself at least once in 1.5 intervals.

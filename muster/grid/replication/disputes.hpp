@@ -9,7 +9,8 @@
 namespace muster::replication {
 
 /// Remembers the running replicas of this database whose data contradicts this one's: a copy that is a second master,
-/// or one with other rows after the same change. Neither can be settled without an operator.
+/// a former master that cannot follow, or one with other rows after the same change. None can be settled without an
+/// operator.
 class disputes {
  public:
   explicit disputes(shared_state& shared) noexcept : shared_{shared} {}
@@ -23,7 +24,8 @@ class disputes {
   struct dispute {
     std::string name;
     std::string message;
-    instant ends_at;  ///< unless that process is heard again
+    bool is_about_rows{false};  ///< it lasts until the two can be compared again
+    instant ends_at;            ///< unless that process is heard again
   };
 
   shared_state& shared_;

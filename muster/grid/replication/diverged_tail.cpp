@@ -27,6 +27,12 @@ std::uint64_t checksum(byte_view content) {
 
 }  // namespace
 
+bool may_be_acknowledged(const diverged_tail& tail) noexcept {
+  // The stored `acknowledged` lags behind the answers. Only a takeover proves that none is missing.
+  return !tail.entries.empty() && (tail.master_term.origin() != term_origin::takeover ||
+                                   tail.entries.front().number <= tail.old_history.acknowledged);
+}
+
 bytes encode(const diverged_tail& tail) {
   byte_writer out;
   for (const char c : magic) {

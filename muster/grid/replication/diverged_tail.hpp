@@ -21,6 +21,9 @@ struct diverged_tail {
   friend bool operator==(const diverged_tail&, const diverged_tail&) = default;
 };
 
+/// Whether a caller may have been told that one of the changes succeeded.
+[[nodiscard]] bool may_be_acknowledged(const diverged_tail& tail) noexcept;
+
 /// Writes the line "muster diverged tail", a format byte, the members in order, and an FNV-1a-64 checksum.
 [[nodiscard]] bytes encode(const diverged_tail& tail);
 /// Fails with `corrupt` if the file is of another kind, or if the checksum at its end shows that it is damaged or

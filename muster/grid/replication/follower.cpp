@@ -13,11 +13,6 @@
 
 namespace muster::replication {
 
-void follower::set_phase(phase next) {
-  const bool is_still_refused = shared_.phase == phase::refused && (next == phase::searching || next == phase::opening);
-  if (!is_still_refused) shared_.phase = copy_from_.empty() ? next : phase::copying;
-}
-
 void follower::start(instant now) {
   if (copy_from_.empty()) startup_deadline_ = now + shared_.options.startup_search_timeout;
   search(now);
@@ -36,7 +31,7 @@ void follower::stop() {
 void follower::stand_for_master() {
   end_session(refusal::session_unwanted, fmt::format("replica '{}' takes over", shared_.options.name));
   stage_ = stage::stopped;
-  shared_.phase = phase::searching;
+  shared_.transit(role_event::leave_master);
   startup_deadline_ = instant_never;
   replicas_without_master_.reset();
   failures_ = 0;
@@ -47,7 +42,7 @@ void follower::back_off(instant now) {
   const unsigned doublings = std::min(failures_++, 16U);
   due_ = now + shared_.jittered(
                    std::min(shared_.options.retry_delay_min * (1U << doublings), shared_.options.retry_delay_max));
-  set_phase(phase::searching);
+  shared_.transit(role_event::search);
 }
 
 void follower::search(instant now) {
@@ -55,7 +50,7 @@ void follower::search(instant now) {
     return copy_failed(fmt::format("'{}' has not sent its database", copy_from_), /*is_final=*/true, now);
   }
   stage_ = stage::searching;
-  set_phase(phase::searching);
+  shared_.transit(role_event::search);
   // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
   const bool is_urgent = shared_.options.has_arbiter && has_seen_master_end_ && failures_ == 1;
   discovery_.begin(shared_, now, is_urgent ? 2 * shared_.options.discovery_grace : shared_.options.discovery_timeout);
@@ -151,7 +146,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
                   "no master answers, and '{}' has no data yet: it serves clients after it has copied the data from a "
                   "master",
                   self.name);
-    if (shared_.phase != phase::refused && std::exchange(last_failure_, text) != text) {
+    if (shared_.phase() != phase::refused && std::exchange(last_failure_, text) != text) {
       shared_.report(event_kind::no_master, "", text);
     }
     return std::nullopt;
@@ -228,7 +223,7 @@ void follower::open_session(const discovery::answer& upstream, instant now) {
   last_attempt_ = {last_attempt_.number + 1};
   stage_ = stage::opening;
   due_ = now + shared_.options.open_timeout;
-  set_phase(phase::opening);
+  shared_.transit(role_event::open_session);
   shared_.send(upstream.from, open{.attempt = last_attempt_.number,
                                    .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
                                    .wants_snapshot = wants_snapshot_,
@@ -290,7 +285,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
     replicas_of_copy_ = received.replicas.replicas;
     replicas_of_copy_.push_back({received.from.name, received.from.endpoints});
   }
-  shared_.phase = copy_from_.empty() ? phase::catching_up : phase::copying;
+  shared_.transit(role_event::catch_up);
   shared_.trouble.clear();
   if (verdict.has_tail && shared_.journal.log().size() == 0) {
     shared_.report(
@@ -368,7 +363,12 @@ void follower::save_tail_after(serial fork, const self_description& master) {
   if (!log.reaches_back_to(fork)) {
     dropped_tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
   }
-  shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail), .content = encode(tail)};
+  // Who copies a restored or forced database has decided already.
+  const bool is_given_up =
+      !copy_from_.empty() && compare(shared_.history(), master.history).shortfall != shortfall::by_promotion;
+  shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail),
+                                                .content = encode(tail),
+                                                .needs_decision = !is_given_up && may_be_acknowledged(tail)};
   is_saving_tail_ = true;
 }
 
@@ -396,7 +396,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
 }
 
 void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
-  shared_.phase = phase::refused;
+  shared_.transit(role_event::be_refused);
   startup_deadline_ = instant_never;
   shared_.trouble = text;
   if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
@@ -427,8 +427,7 @@ void follower::observe(const self_description& other, instant now) {
     if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }
-  const auto found = compare(session_->master.history, other.history);
-  if (found.relation == relation::successor && found.copy != copy_side::other) {
+  if (compare(session_->master.history, other.history).is_successor()) {
     const std::string text =
         fmt::format("'{}' is master in the higher term {}", other.name, other.history.terms.current());
     end_session(refusal::lower_term, text);

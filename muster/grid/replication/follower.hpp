@@ -140,9 +140,6 @@ class follower {
   void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
   /// Gives up the copy if `is_final` is set or too many attempts have failed.
   void copy_failed(std::string text, bool is_final, instant now);
-  /// Sets the phase to `next`, with two exceptions: a refused slave stays `refused` while it retries, and with
-  /// `copy_from` the phase is always `copying`.
-  void set_phase(phase next);
 
   // follower_session.cpp: an open session
   [[nodiscard]] bool in_session(session_id id, peer_id from) const;

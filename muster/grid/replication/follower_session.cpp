@@ -111,8 +111,8 @@ void follower::update_from_master(const append& received, instant now) {
     }
   }
   if (received.active) last_contact_ = now;
-  if (received.active && shared_.phase != phase::active) {
-    shared_.phase = phase::active;
+  if (received.active && shared_.phase() != phase::active) {
+    shared_.transit(role_event::become_active);
     startup_deadline_ = instant_never;
     reset_failures();
     shared_.report(event_kind::slave_caught_up, session_->master.name,

@@ -48,10 +48,26 @@ bool gives_way(const self_description& other, const self_description& self, cons
 
 std::string copy_message(const self_description& original) {
   return fmt::format(
-      "this replica runs on a restored or copied database, and '{0}' is the master of the original. To keep this "
-      "one's data instead, stop '{0}' and restart this one with --force. To join '{0}', start this one once with "
-      "--initdb-from-replica {0}, which saves its own changes to a file",
+      "this replica runs on a restored or copied database, and '{0}' is the master of the original. To join '{0}', "
+      "start this one once with --initdb-from-replica {0}, which saves its own changes to a file. To give up the later "
+      "changes of '{0}' instead, stop it and restart this one with --force",
       original.name);
+}
+
+/// The way that keeps the data comes first.
+std::string successor_message(const self_description& self, const self_description& other) {
+  const auto remedy =
+      other.role == role::master
+          ? std::string{"To keep all data, restart it as a slave, with an IceGrid.Registry.ReplicaName of its own"}
+          : fmt::format(
+                "To keep all data, bring that master back, or start this replica once with --initdb-from-replica {}",
+                other.name);
+  return fmt::format(
+      "{} '{}' has term {}, but this replica has only term {}: another master has taken over. This replica accepts no "
+      "changes. {}. A start with --force would give up all that the grid has changed since change {}, and stop the "
+      "programs deployed since",
+      to_string(other.role), other.name, other.history.terms.current(), self.history.terms.current(), remedy,
+      fork_point(self.history, other.history));
 }
 
 /// Why `self` must not start as master while `other` runs; empty if it may.
@@ -80,12 +96,7 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
           "'{}' is a master with the same locator, but of database {}; this replica has database {}. Correct "
           "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
           other.name, other.history.database, self.history.database);
-    case relation::successor:
-      return fmt::format(
-          "{} '{}' has term {}, but this replica has only term {}: another master has taken over. Start this replica "
-          "as "
-          "a slave, or with --force to become master in a higher term",
-          to_string(other.role), other.name, other_term, self.history.terms.current());
+    case relation::successor: return successor_message(self, other);
     case relation::rival:
       if (is_live_master(other)) return split_brain_message(self, other);
       break;
@@ -98,8 +109,10 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
   }
   const bool other_has_lower_term = found.relation == relation::predecessor;
   // If `other` has a lower term, this replica or its master has taken over from the master of that term. The takeover
-  // is final once the new term has a change or a slave. Only until then is `previous_terms` set.
-  const bool is_takeover_final = other_has_lower_term && !meta.previous_terms;
+  // is final once the new term has a change or a slave. Only until then is `previous_terms` set. It is also final
+  // if the former master can follow by itself, because it may be doing so just now.
+  const bool may_be_followed = other.name != self.name && found.copy != copy_side::own;
+  const bool is_takeover_final = other_has_lower_term && (!meta.previous_terms || may_be_followed);
   if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
   if (other_has_lower_term && meta.last_role == role::master && meta.abandoned &&
       other_term.number <= meta.abandoned->term && other.history.last <= meta.abandoned->last) {
@@ -208,6 +221,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
   }
   std::uint64_t highest_term = self.history.terms.current().number;
   serial highest_serial_of_others{0};
+  const bool is_vacant = is_role_vacant(self, meta, others, options);
   // Only the first conflict is reported. Check serving masters first, because a message that names a master helps the
   // operator more than one that names its slave.
   std::vector<const self_description*> masters_first;
@@ -217,7 +231,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
   for (const auto* const next_other : masters_first) {
     const self_description& other = *next_other;
     const bool is_forced_read_only = options.read_only && options.force;
-    std::string reason = reason_not_to_start(self, meta, other);
+    std::string reason = is_vacant ? "" : reason_not_to_start(self, meta, other);
     const bool other_will_step_down = reason.empty() && (is_predecessor(other, self) || gives_way(other, self, meta));
     if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
       // Every master is named "Master", so this branch also runs when an old master restarts and meets its successor.
@@ -249,7 +263,8 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
   }
   if (out.kind == start_kind::fresh) {
     out.new_term_number = 1;
-  } else if (out.kind == start_kind::promotion || options.force) {
+  } else if (out.kind == start_kind::promotion || options.force ||
+             (is_vacant && highest_term > self.history.terms.current().number)) {
     out.new_term_number = highest_term + 1;
     if (options.force) out.abandoned = abandoned_history{.term = highest_term, .last = highest_serial_of_others};
   }
@@ -259,10 +274,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
 std::optional<std::string> reason_to_step_down(const self_description& self, const self_description& other) {
   if (other.incarnation == self.incarnation) return std::nullopt;
   const auto found = compare(self.history, other.history);
-  // A starting master first asks the other replicas whether it may serve, and then stores its role.
-  const bool is_starting_or_read_only =
-      other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
-  if (other.role == role::master && is_starting_or_read_only) return std::nullopt;
+  if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
   // A master before 0.4.0, which sends no digest, steps down itself.
   if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
   if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
@@ -274,12 +286,7 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   switch (found.relation) {
     case relation::other_database:
     case relation::predecessor: return std::nullopt;
-    case relation::successor:
-      return fmt::format(
-          "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts "
-          "no "
-          "more changes; restart it as a slave",
-          to_string(other.role), other.name, other_term, self.history.terms.current());
+    case relation::successor: return successor_message(self, other);
     case relation::rival: return is_started_master ? std::optional{split_brain_message(self, other)} : std::nullopt;
     case relation::ahead:
       if (other.role != role::slave) break;
@@ -293,8 +300,31 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   if (!is_started_master || outranks_twin(self, other)) return std::nullopt;
   return fmt::format(
       "'{}' is also master of term {}: the same database was started twice. This one accepts no more changes, so "
-      "stop it. If it is the one to keep, stop the other and restart this one with --force",
+      "stop it. If it is the one to keep, stop the other and restart this one with --force, which gives up the other's "
+      "changes",
       other.name, other_term);
+}
+
+bool may_become_slave(const self_description& self, const self_description& other, role configured) {
+  if (other.name == self.name) return false;
+  const bool is_successor = compare(self.history, other.history).is_successor();
+  if (configured == role::master) return is_successor && is_serving_master(other);
+  return is_successor || (is_serving_master(other) && !check_follow(self, other).refused);
+}
+
+bool is_role_vacant(const self_description& self, const durable_meta& meta, const std::vector<self_description>& others,
+                    const options& options) {
+  const auto has_answered = [&](const replica_info& known) {
+    return known.name == self.name || std::ranges::count(others, known.name, &self_description::name) != 0;
+  };
+  const auto loses_nothing = [&](const self_description& other) {
+    const auto found = compare(self.history, other.history);
+    const bool has_no_master = other.phase == phase::searching || other.phase == phase::refused;
+    return has_no_master && other.name != self.name && found.has_same_database() && found.copy == copy_side::neither &&
+           other.history.last == found.fork && !found.overrules;
+  };
+  return self.name == options.master_name && !options.keeps_role && meta.last_role == role::master && !others.empty() &&
+         std::ranges::all_of(meta.known_replicas, has_answered) && std::ranges::all_of(others, loses_nothing);
 }
 
 }  // namespace muster::replication

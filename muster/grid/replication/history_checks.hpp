@@ -18,6 +18,11 @@ namespace muster::replication {
   return replica.role == role::master && replica.phase == phase::serving;
 }
 
+/// A starting master first asks the other replicas whether it may serve, and then stores its role.
+[[nodiscard]] inline bool is_starting_master(const self_description& replica) noexcept {
+  return replica.role == role::master && (replica.phase == phase::asking || replica.phase == phase::storing_role);
+}
+
 /// Whether a slave may follow a master, and from which change on.
 struct follow_verdict {
   /// The reason of a refusal; nothing if the slave may follow.
@@ -75,7 +80,7 @@ struct start_verdict {
 /// refused if another replica
 /// - runs under the same name, unless it is an old master that `self` has replaced;
 /// - is a master, even of another database, that `self` has not replaced;
-/// - has a higher term;
+/// - has a higher term, unless `is_role_vacant`;
 /// - has the whole history of `self` and further changes;
 /// - holds changes that `self` lacks, and whose callers may have been told of success (`history::acknowledged`);
 /// - has a database while `self` has none.
@@ -84,8 +89,8 @@ struct start_verdict {
 /// first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
-/// takeover must also be *final*: the current term of `self` must have had a change or a slave.
-/// Until then the takeover can be undone.
+/// takeover must also be *final*: the current term of `self` must have had a change or a slave, or that master must
+/// have another name. Until then the takeover can be undone.
 ///
 /// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its
 /// term:
@@ -100,5 +105,14 @@ struct start_verdict {
 /// and its original, copy_checks.hpp decides instead of the terms.
 [[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
                                                              const self_description& other);
+
+/// Whether the master `self`, which must step down for `other`, goes on as a slave. One that is `configured` as the
+/// master does so only for a successor that serves. It may yet get its role back, or turn out to have that one's name.
+[[nodiscard]] bool may_become_slave(const self_description& self, const self_description& other, role configured);
+
+/// Whether the operator has gone back to the configuration from before a promotion, and that loses nothing: `self` is
+/// configured as the master, and all replicas that it knows are slaves without a master, with no change that it lacks.
+[[nodiscard]] bool is_role_vacant(const self_description& self, const durable_meta& meta,
+                                  const std::vector<self_description>& others, const options& options);
 
 }  // namespace muster::replication

@@ -32,9 +32,11 @@ bool homecoming::is_call_of_former_grid(const describe& received) const {
 
 bool homecoming::is_idle() const {
   const auto& shared = own_.shared;
-  if (own_.copier || shared.current_step_owner != step_owner::none || shared.phase == phase::storing_role) return false;
+  if (own_.copier || shared.current_step_owner != step_owner::none || shared.phase() == phase::storing_role) {
+    return false;
+  }
   if (shared.role() == role::slave) return own_.follower && !own_.follower->is_writing();
-  return shared.phase == phase::serving && own_.leader->unanswered_count() == 0;
+  return shared.phase() == phase::serving && own_.leader->unanswered_count() == 0;
 }
 
 void homecoming::handle_describe(peer_id from, const describe& received, instant now) {
@@ -54,13 +56,14 @@ void homecoming::begin_copy(const discovery::answer& source, instant now) {
   auto& shared = own_.shared;
   const auto text = fmt::format("'{}' returns to the grid of '{}'", shared.options.name, source.replica.name);
   if (own_.leader) {
-    own_.leader->stop(phase::copying, refusal::not_master, {errc::not_master, text}, now);
+    own_.leader->step_down(refusal::not_master, text);
     own_.leader.reset();
   } else {
     own_.follower->stop();
     own_.shipper.close_all(refusal::not_ready, text);
   }
-  former_role_ = own_.starter.suspend();
+  former_role_ = shared.role();
+  shared.transit(role_event::copy_while_running);
   source_ = source.replica.name;
   own_.copier.emplace(shared, source.replica.name).copy_from_caller(source, now);
   left_ = shared.history().database;

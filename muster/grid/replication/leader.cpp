@@ -11,10 +11,14 @@
 namespace muster::replication {
 
 void leader::start(instant now) {
-  shared_.phase = shared_.options.read_only ? phase::read_only : phase::serving;
+  search_due_ = now;  // a search announces this master, so slaves need not wait for their own next search
+  if (shared_.phase() == phase::stepped_down) {
+    way_back_ = way_back::by_vacancy;
+    return;
+  }
+  shared_.transit(shared_.options.read_only ? role_event::serve_read_only : role_event::serve);
   shared_.trouble.clear();
   batch_changes_max_ = shared_.options.batch_changes_max;
-  search_due_ = now;  // a search announces this master, so slaves need not wait for their own next search
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
                              shared_.history().terms.current(), shared_.history().last,
@@ -24,7 +28,7 @@ void leader::start(instant now) {
 }
 
 void leader::handle_proposal(ticket id, bytes change) {
-  if (shared_.phase == phase::read_only) {
+  if (shared_.phase() == phase::read_only) {
     shared_.complete(id, fail(errc::not_master,
                               "this operation is not allowed on a slave or read-only master registry: '{}' was started "
                               "with --readonly",
@@ -51,7 +55,7 @@ void leader::handle_barrier(ticket id, instant now) {
 }
 
 void leader::verify_still_master(instant now) {
-  if (shared_.phase != phase::serving) return;
+  if (shared_.phase() != phase::serving) return;
   search_for_masters(now);
   is_verifying_ = true;
 }
@@ -62,9 +66,20 @@ void leader::begin_term_check(instant now) {
   roll_.proceed(now);
 }
 
+void leader::search_soon(instant now) {
+  constexpr duration search_interval_min = std::chrono::seconds{1};
+  search_due_ = std::min(search_due_, std::max(now, last_search_time_ + search_interval_min));
+}
+
 void leader::search_for_masters(instant now) {
+  const auto& options = shared_.options;
+  // A master that has lost all its slaves may be the one that is cut off. When the network returns, each further change
+  // that it takes would have to be set aside.
+  const bool is_left_alone = slaves_.active_count() == 0 && !shared_.journal.meta().known_replicas.empty();
+  const bool is_urgent = !options.has_arbiter && (is_left_alone || !shared_.later_term.empty());
   last_search_time_ = now;
-  search_due_ = now + shared_.jittered(shared_.options.announce_interval);
+  search_due_ = now + shared_.jittered(options.announce_interval);
+  if (is_urgent) search_due_ = std::min(search_due_, now + options.discovery_timeout + options.retry_delay_min);
   search_.begin(shared_, now, shared_.options.discovery_timeout);
 }
 
@@ -84,7 +99,7 @@ instant leader::batch_due() const {
 }
 
 void leader::begin_batch(instant now) {
-  if (shared_.phase != phase::serving || is_verifying_ || now < batch_due()) return;
+  if (shared_.phase() != phase::serving || is_verifying_ || now < batch_due()) return;
   while (proposals_.has_queued() && shared_.current_step_owner == step_owner::none) {
     auto batch = proposals_.stage_batch(batch_changes_max_, shared_.options.message_bytes_max);
     if (batch.entries.empty()) {
@@ -126,7 +141,7 @@ void leader::handle_committed(const result<void>& outcome, instant now) {
   storage_failure_reported_ = false;
   batch_changes_max_ = std::min(batch_changes_max_ * 2, shared_.options.batch_changes_max);
   proposals_.batch_succeeded();
-  if (shared_.phase != phase::serving) {
+  if (shared_.phase() != phase::serving) {
     const error unknown_outcome{errc::outcome_unknown, shared_.trouble};
     proposals_.fail_all(unknown_outcome, unknown_outcome);
     return;
@@ -140,14 +155,12 @@ void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
   const std::size_t active_slaves = slaves_.active_count();
   if (active_slaves < std::exchange(last_active_slave_count_, active_slaves)) {
-    // A slave has left and may follow another master now, so search for other masters soon.
-    constexpr duration search_interval_min = std::chrono::seconds{1};
-    search_due_ = std::min(search_due_, std::max(now, last_search_time_ + search_interval_min));
+    search_soon(now);  // a slave has left, and may follow another master now
   }
   roll_.proceed(now);
   if (is_verifying_) return;
   const serial held_by_all_slaves = slaves_.matched_by_all();
-  if (shared_.phase == phase::read_only) {
+  if (shared_.phase() == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
     // former slave, whose last changes may never have been acknowledged. Only barriers wait here.
     proposals_.release(shared_.history().last);
@@ -179,22 +192,10 @@ void leader::answer_callers(instant now) {
 }
 
 void leader::observe(const self_description& other, instant now) {
-  if (!shared_.is_master_now() && shared_.phase != phase::stepped_down) return;
+  if (!shared_.is_master_now() && shared_.phase() != phase::stepped_down) return;
   const self_description self = shared_.describe_self();
   const auto reason = reason_to_step_down(self, other);
-  // The operator may have chosen another master meanwhile, and then the former advice is wrong.
-  const bool has_successor =
-      is_serving_master(other) && compare(self.history, other.history).relation == relation::successor;
-  if (reason && has_successor && shared_.phase == phase::stepped_down && !shared_.options.has_arbiter) {
-    shared_.trouble = *reason + shared_.location_suffix(other);
-  }
-  if (reason && shared_.phase == phase::serving) {
-    if (shared_.options.has_arbiter) {
-      return give_way(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()), now);
-    }
-    step_down(other, *reason + shared_.location_suffix(other), now);
-    return;
-  }
+  if (reason && shared_.phase() != phase::read_only) return defer_to(other, *reason, now);
   if (other.role != role::master || other.phase != phase::serving || !other.history.has_database()) return;
   if (other.history.database != self.history.database) {
     report_other_master(
@@ -202,7 +203,7 @@ void leader::observe(const self_description& other, instant now) {
         fmt::format("'{}' is a master with the same locator, but of database {}; this master has database {}. Correct "
                     "Ice.Default.Locator or IceGrid.InstanceName of one of them",
                     other.name, other.history.database, self.history.database));
-  } else if (shared_.phase == phase::read_only) {
+  } else if (shared_.phase() == phase::read_only) {
     report_other_master(other.name,
                         fmt::format("'{}' is the master of this database, in term {} with {} changes; '{}' was started "
                                     "with --readonly, so it shows its {} changes and receives no others",
@@ -217,22 +218,46 @@ void leader::report_other_master(const std::string& name, std::string text) {
   }
 }
 
-void leader::step_down(const self_description& other, const std::string& reason, instant now) {
-  shared_.trouble = reason;
-  // Otherwise the next start may find no other replica, and resume the role.
+void leader::defer_to(const self_description& other, const std::string& reason, instant now) {
+  if (has_given_way()) return;
+  const bool was_serving = shared_.phase() == phase::serving;
+  // Otherwise the next search or start may find no other replica.
   if (other.name != shared_.options.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
-  shared_.report(event_kind::stepped_down, other.name, reason);
-  stop(phase::stepped_down, refusal::stepped_down, {errc::not_master, reason}, now);
+  if (shared_.options.has_arbiter || may_become_slave(shared_.describe_self(), other, shared_.configured_role())) {
+    return give_way(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()));
+  }
+  const bool is_successor = compare(shared_.history(), other.history).is_successor();
+  // The operator may have chosen another master meanwhile, and then the former advice is wrong.
+  if (was_serving || (is_successor && is_serving_master(other))) {
+    shared_.trouble = reason + shared_.location_suffix(other);
+  }
+  if (!was_serving) return;
+  if (is_successor) way_back_ = way_back::by_vacancy;
+  shared_.report(event_kind::stepped_down, other.name, shared_.trouble);
+  step_down(refusal::stepped_down, shared_.trouble);
+  search_for_masters(now);  // so that the other master learns of it
 }
 
-void leader::give_way(const std::string& evidence, instant now) {
-  const auto text = fmt::format("'{}' is not the master any more: {}", shared_.options.name, evidence);
-  shared_.report(event_kind::became_slave, shared_.options.name, text);
-  stop(phase::stepped_down, refusal::not_master, {errc::not_master, text}, now);
+void leader::give_way(const std::string& evidence) {
+  way_back_ = way_back::as_slave;
+  shared_.trouble = fmt::format("'{}' is not the master any more: {}", shared_.options.name, evidence);
+  shared_.report(event_kind::became_slave, shared_.options.name, shared_.trouble);
+  step_down(refusal::not_master, shared_.trouble);
 }
 
-void leader::stop(phase next, refusal reason, const error& uncommitted, instant now) {
-  shared_.phase = next;
+void leader::note_vacancy() {
+  search_.cancel();
+  const auto others = search_.descriptions();
+  const bool is_vacant = is_role_vacant(shared_.describe_self(), shared_.journal.meta(), others, shared_.options);
+  if (way_back_ == way_back::by_vacancy && is_vacant) vacancy_ = others;
+}
+
+void leader::step_down(refusal reason, const std::string& text) {
+  shared_.transit(role_event::step_down);
+  stop(reason, {errc::not_master, text});
+}
+
+void leader::stop(refusal reason, const error& uncommitted) {
   const error unknown_outcome{
       errc::outcome_unknown,
       fmt::format("the change is stored here, but it is not known whether it will stay: {}", uncommitted.message)};
@@ -242,8 +267,11 @@ void leader::stop(phase next, refusal reason, const error& uncommitted, instant 
 }
 
 void leader::handle_tick(instant now) {
-  // One that has stepped down goes on announcing itself, so that the others keep reporting it.
-  if (shared_.phase == phase::stepped_down && now >= search_due_) search_for_masters(now);
+  if (shared_.phase() == phase::stepped_down) {
+    if (search_.is_over(now)) note_vacancy();
+    // It goes on announcing itself, so that the others keep reporting it.
+    if (now >= search_due_) search_for_masters(now);
+  }
   if (!shared_.is_master_now()) return;
   if (is_verifying_ && search_.is_over(now)) {
     is_verifying_ = false;
@@ -253,7 +281,7 @@ void leader::handle_tick(instant now) {
 }
 
 instant leader::next_deadline() const {
-  if (shared_.phase == phase::stepped_down) return search_due_;
+  if (shared_.phase() == phase::stepped_down) return std::min(search_due_, search_.deadline());
   if (!shared_.is_master_now()) return instant_never;
   if (is_verifying_) return search_.deadline();
   const bool is_batch_waiting = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;

@@ -2,7 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
@@ -17,7 +20,7 @@ namespace muster::replication {
 
 /// The part of a replica that acts as master. It commits proposals (the changes that callers request) in batches, and
 /// answers callers once the slaves hold their changes. It steps down when it learns that another master has
-/// taken over.
+/// taken over, and then keeps searching until it can follow that one, or until the role is vacant.
 class leader {
  public:
   leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves} {}
@@ -29,15 +32,19 @@ class leader {
   void handle_barrier(ticket id, instant now);
   /// Called when the store has committed the current batch, or has failed to.
   void handle_committed(const result<void>& outcome, instant now);
-  /// Called after this process was paused for so long that its slaves may follow another master by now. The leader asks
-  /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, the leader
-  /// neither commits changes nor answers callers.
+  /// Asks the other replicas whether one has become the master, because this process was paused or could not be found.
+  /// Until they have answered, or a time limit has passed, the leader neither commits changes nor answers callers.
   void verify_still_master(instant now);
   /// Begins a roll call and a search for a higher term. Unlike `verify_still_master`, it holds up no caller.
   void begin_term_check(instant now);
   /// Whether both have ended since. A master that has met a higher term has stepped down instead.
   [[nodiscard]] bool has_passed_term_check(instant now) const noexcept {
     return roll_.answered() >= term_check_ && search_.is_over(now);
+  }
+  /// Searches for other masters at once, but at most once a second.
+  void search_soon(instant now);
+  void handle_description(peer_id from, const description& received, instant now) {
+    search_.handle_description(from, received, now);
   }
   void handle_discovery_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
@@ -47,12 +54,18 @@ class leader {
   void observe(const self_description& other, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
-  /// Steps down under an arbiter, after which `succession` makes this replica a slave.
-  void give_way(const std::string& evidence, instant now);
-  /// Stops accepting changes and enters phase `next`. Uncommitted proposals get the error `uncommitted`; committed
-  /// ones that the slaves have not acknowledged get `outcome_unknown`. Closes each slave's session and sends the
-  /// slave `reason`.
-  void stop(phase next, refusal reason, const error& uncommitted, instant now);
+  /// Steps down, after which `succession` makes this replica a slave.
+  void give_way(const std::string& evidence);
+  [[nodiscard]] bool has_given_way() const noexcept { return way_back_ == way_back::as_slave; }
+  /// The other replicas, if a successor has deposed this master and the last search has shown that `is_role_vacant`.
+  [[nodiscard]] std::optional<std::vector<self_description>> take_vacancy() {
+    return std::exchange(vacancy_, std::nullopt);
+  }
+  /// Leaves the phase `serving`, and calls `stop`.
+  void step_down(refusal reason, const std::string& text);
+  /// Uncommitted proposals get the error `uncommitted`; committed ones that the slaves have not acknowledged get
+  /// `outcome_unknown`. Closes each slave's session and sends the slave `reason`.
+  void stop(refusal reason, const error& uncommitted);
 
   /// Begins the next batch if `batch_due` has passed and the store is free.
   void begin_batch(instant now);
@@ -60,11 +73,19 @@ class leader {
   [[nodiscard]] bool has_queued_proposals() const noexcept { return proposals_.has_queued(); }
 
  private:
+  /// How a master that has stepped down can return to the grid without an operator.
+  enum class way_back : std::uint8_t {
+    none,        ///< not yet, because it has met a rival, a twin or its original
+    by_vacancy,  ///< a successor has deposed it, and may give the role up again
+    as_slave,
+  };
+
   /// When to commit the queued proposals; `instant::min()` means immediately. A later input may change this time.
   [[nodiscard]] instant batch_due() const;
   /// Answers all callers whose changes are acknowledged.
   void answer_callers(instant now);
-  void step_down(const self_description& other, const std::string& reason, instant now);
+  void defer_to(const self_description& other, const std::string& reason, instant now);
+  void note_vacancy();
   void search_for_masters(instant now);
   /// Reports that another master exists. Does nothing if the previous report was about a master of the same name.
   void report_other_master(const std::string& name, std::string text);
@@ -92,6 +113,8 @@ class leader {
   /// space may still succeed alone. It doubles with each successful commit.
   std::size_t batch_changes_max_{1};
   std::string reported_master_;
+  way_back way_back_{way_back::none};
+  std::optional<std::vector<self_description>> vacancy_;
 };
 
 }  // namespace muster::replication

@@ -69,7 +69,7 @@ TEST(leader, that_was_paused_answers_nothing_before_it_has_looked_for_a_successo
   grid.run(seconds{5});
   grid.resume("M");
   const auto after_pause = grid.propose("M", "c=1");
-  ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::stepped_down); }, seconds{1}));
+  ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::active); }, seconds{1}));
   ASSERT_TRUE(grid.is_answered(during_pause) && grid.is_answered(after_pause));
   EXPECT_EQ(grid.answer("M", during_pause)->error().code, errc::not_master);
   EXPECT_EQ(grid.answer("M", after_pause)->error().code, errc::not_master);
@@ -104,7 +104,7 @@ TEST(leader, that_was_paused_twice_looks_for_a_successor_twice) {
   ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::serving); }, seconds{10}));
   grid.run(seconds{8});
   grid.resume("M");
-  ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::stepped_down); }, seconds{1}));
+  ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::active); }, seconds{1}));
   EXPECT_FALSE(grid.answer("M", ticket)->has_value());
 }
 

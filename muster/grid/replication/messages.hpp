@@ -32,7 +32,7 @@ enum class phase : std::uint8_t {
   copying,        ///< both, with --initdb-from-replica: copies another replica's database before anything else
   storing_role,   ///< both: stores its role (a master also its database id and term); printed as "beginning"
   serving,        ///< master: accepts changes
-  stepped_down,   ///< master: has met another master, and only answers reads until an operator decides
+  stepped_down,   ///< master: has met another master or a later term, and cannot follow a successor yet
   searching,      ///< slave: looks for the master of the highest term
   opening,        ///< slave: has asked a master for a session
   catching_up,    ///< slave: receives the changes that it missed, one by one or as a snapshot

@@ -53,6 +53,8 @@ struct discover {
 struct save_tail {
   std::string suggested_name;  ///< a file name of letters, digits, '-' and '.'
   bytes content;               ///< encoded as in diverged_tail.hpp
+  /// Callers may have been told that these changes succeeded, and no operator has asked to replace them.
+  bool needs_decision{false};
 };
 
 enum class event_kind : std::uint8_t {

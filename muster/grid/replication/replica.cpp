@@ -12,6 +12,7 @@
 #include "muster/grid/replication/homecoming.hpp"
 #include "muster/grid/replication/leader.hpp"
 #include "muster/grid/replication/log_shipper.hpp"
+#include "muster/grid/replication/referral.hpp"
 #include "muster/grid/replication/shared_state.hpp"
 #include "muster/grid/replication/starter.hpp"
 #include "muster/grid/replication/succession.hpp"
@@ -54,6 +55,7 @@ class replica::state {
   void start(instant now) {
     if (shared_.journal.meta().lost) loss_ = loss_message(shared_.journal.meta(), shared_.options);
     if (shared_.options.initdb_from_replica) {
+      shared_.transit(role_event::copy_at_start);
       copier_.emplace(shared_, *shared_.options.initdb_from_replica);
       copier_->start(now);
     } else {
@@ -180,6 +182,15 @@ class replica::state {
     proceed(now);
   }
 
+  void handle_listening(instant now) {
+    if (!is_halted() && is_replaceable_master() && !arbitration_) leader_->verify_still_master(now);
+  }
+
+  void handle_later_term(std::string text, instant now) {
+    shared_.later_term = std::move(text);
+    if (leader_ && !shared_.later_term.empty()) leader_->search_soon(now);
+  }
+
   void tick(instant now) {
     if (is_halted()) return;
     detect_pause(now);
@@ -219,7 +230,7 @@ class replica::state {
     if (leader_) out = std::min(out, leader_->next_deadline());
     if (arbitration_) out = std::min(out, arbitration_->next_deadline());
     if (is_replaceable_master()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
-    return has_started() ? std::min(out, shared_.journal.flush_due()) : out;
+    return leader_ || follower_ ? std::min(out, shared_.journal.flush_due()) : out;
   }
 
   // --- state ---
@@ -230,27 +241,19 @@ class replica::state {
     return follower_ ? follower_->current_master() : std::nullopt;
   }
 
-  [[nodiscard]] std::optional<peer_id> master_peer() const {
-    return follower_ ? follower_->master_peer() : std::nullopt;
-  }
-
-  [[nodiscard]] bool is_catching_up_after_start() const noexcept {
-    return follower_ && follower_->is_catching_up_after_start();
-  }
-
+  [[nodiscard]] const std::optional<follower>& as_slave() const noexcept { return follower_; }
+  [[nodiscard]] const referral& for_clients() const noexcept { return referral_; }
   [[nodiscard]] const disputes& open_disputes() const noexcept { return disputes_; }
   [[nodiscard]] const log_shipper& shipper() const noexcept { return shipper_; }
 
   [[nodiscard]] const std::optional<arbitration>& dealings() const noexcept { return arbitration_; }
-
-  [[nodiscard]] instant last_contact() const noexcept { return follower_ ? follower_->last_contact() : instant::min(); }
 
   [[nodiscard]] bool has_queued_proposals() const noexcept { return leader_ && leader_->has_queued_proposals(); }
 
   [[nodiscard]] replication::status status() const {
     replication::status out;
     out.role = shared_.role();
-    out.phase = shared_.phase;
+    out.phase = shared_.phase();
     out.history = shared_.history();
     out.log_first = shared_.journal.log().first();
     out.log_entries = shared_.journal.log().size();
@@ -268,14 +271,14 @@ class replica::state {
     if (out.record) out.in_sync = out.record->names();
     std::erase_if(out.in_sync, [&](const std::string& name) {
       if (name != shared_.options.name) return shipper_.has_refused(name) && !shipper_.peer_of(name);
-      return shared_.phase == phase::refused || !out.record->vouches_for(shared_.describe_self());
+      return shared_.phase() == phase::refused || !out.record->vouches_for(shared_.describe_self());
     });
     return out;
   }
 
   [[nodiscard]] const std::string& trouble() const noexcept {
     if (shared_.journal.meta().lost && shared_.trouble.empty()) return loss_;
-    for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt}) {
+    for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt, &shared_.later_term}) {
       if (!text->empty()) return *text;
     }
     return shared_.arbiter_trouble;
@@ -297,14 +300,12 @@ class replica::state {
   }
 
   [[nodiscard]] bool is_halted() const noexcept {
-    return is_stopped_ || shared_.phase == phase::start_refused || shared_.phase == phase::failed;
+    return is_stopped_ || shared_.phase() == phase::start_refused || shared_.phase() == phase::failed;
   }
   bool refuse_if_halted(ticket id) {
     if (is_halted()) shared_.complete(id, fail(errc::unavailable, "replica '{}' has stopped", shared_.options.name));
     return is_halted();
   }
-  /// `starter_` has finished, and `leader_` or `follower_` has taken over.
-  [[nodiscard]] bool has_started() const noexcept { return leader_.has_value() || follower_.has_value(); }
 
   /// Why this replica accepts no proposals; nothing on a serving master.
   [[nodiscard]] std::optional<error> reason_to_refuse_changes() const {
@@ -312,7 +313,7 @@ class replica::state {
       return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
     }
     if (shared_.is_master_now()) return succession_.reason_to_refuse_changes();
-    if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
+    if (shared_.phase() == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.role() == role::slave) {
       // The error begins with the same words as in IceGrid's own registry, because users search for those words.
       const auto master = current_master();
@@ -325,7 +326,7 @@ class replica::state {
                       : last_master.empty() ? std::string{"it has not reached a master since it started"}
                                             : fmt::format("its last master, '{}', does not answer now", last_master))};
     }
-    if (shared_.phase == phase::stepped_down) return error{errc::not_master, shared_.trouble};
+    if (shared_.phase() == phase::stepped_down) return error{errc::not_master, shared_.trouble};
     return error{errc::unavailable, fmt::format("master '{}' is starting: try again later", shared_.options.name)};
   }
 
@@ -337,6 +338,7 @@ class replica::state {
 
   void dispatch(peer_id from, const description& received, instant now) {
     starter_.handle_description(from, received, now);
+    if (leader_) leader_->handle_description(from, received, now);
     if (copier_) copier_->handle_description(from, received, now);
     if (follower_) follower_->handle_description(from, received, now);
     observe(received.from, now);
@@ -378,9 +380,11 @@ class replica::state {
 
   void dispatch(peer_id from, const closed& received, instant now) {
     if (follower* receiver = current_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
-      const bool had_master = master_peer().has_value();
+      const bool had_master = receiver->master_peer().has_value();
       receiver->handle_closed(from, received, now);
-      if (had_master && !master_peer() && received.reason == refusal::handed_over) succession_.handle_appointment(now);
+      if (had_master && !receiver->master_peer() && received.reason == refusal::handed_over) {
+        succession_.handle_appointment(now);
+      }
     }
     advance_leader(now);
   }
@@ -400,6 +404,7 @@ class replica::state {
     if (leader_) leader_->observe(other, now);
     if (follower_) follower_->observe(other, now);
     disputes_.observe(other, now);
+    referral_.observe(other, now);
   }
 
   /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
@@ -437,9 +442,11 @@ class replica::state {
       arbitration_->proceed(now);
       advance_leader(now);
     }
+    referral_.proceed(now);
     if (copier_) copier_->begin_steps(now);
     if (follower_) follower_->begin_steps(now);
-    if (has_started() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
+    if ((leader_ || follower_) && shared_.current_step_owner == step_owner::none &&
+        now >= shared_.journal.flush_due()) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
   }
@@ -447,7 +454,7 @@ class replica::state {
   void halt(refusal reason, const error& cause, instant now) {
     succession_.interrupt();
     if (leader_) {
-      leader_->stop(shared_.phase, reason, cause, now);
+      leader_->stop(reason, cause);
     } else {
       shipper_.close_all(reason, cause.message);
     }
@@ -458,7 +465,7 @@ class replica::state {
     shared_.trouble = fmt::format("the storage of '{}' failed and its state is unknown, so the process ends: {}",
                                   shared_.options.name, cause.message);
     halt(refusal::storage, {errc::unavailable, shared_.trouble}, now);
-    shared_.phase = phase::failed;
+    shared_.transit(role_event::fail_storage);
     shared_.report(event_kind::storage_failed, shared_.options.name, shared_.trouble);
   }
 
@@ -472,6 +479,7 @@ class replica::state {
   succession succession_{{shared_, shipper_, starter_, leader_, follower_, arbitration_}};
   homecoming homecoming_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
   disputes disputes_{shared_};
+  referral referral_{shared_};
   std::string loss_;  ///< the trouble while `durable_meta::lost` is set
   instant last_input_time_{};
   bool is_stopped_{false};
@@ -532,6 +540,10 @@ void replica::handle_discovery_complete(std::uint64_t round, instant now) {
 void replica::handle_locator_answer(const std::string& locator) { state_->handle_locator_answer(locator); }
 void replica::forget_replica(const replica_info& known, instant now) { state_->forget_replica(known, now); }
 void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
+void replica::handle_listening(instant now) { state_->handle_listening(now); }
+void replica::handle_later_term(std::string trouble, instant now) {
+  state_->handle_later_term(std::move(trouble), now);
+}
 void replica::handle_tick(instant now) { state_->tick(now); }
 void replica::handle_stop(instant now) { state_->stop(now); }
 
@@ -543,10 +555,12 @@ ready replica::poll_ready(instant now) {
 
 instant replica::next_deadline() const { return state_->next_deadline(); }
 role replica::own_role() const noexcept { return state_->shared().role(); }
-phase replica::current_phase() const noexcept { return state_->shared().phase; }
+phase replica::current_phase() const noexcept { return state_->shared().phase(); }
 const history& replica::history() const noexcept { return state_->shared().history(); }
 bool replica::has_database() const noexcept { return history().has_database(); }
-bool replica::is_catching_up_after_start() const noexcept { return state_->is_catching_up_after_start(); }
+bool replica::is_catching_up_after_start() const noexcept {
+  return state_->as_slave() && state_->as_slave()->is_catching_up_after_start();
+}
 bool replica::accepts_changes() const noexcept {
   return current_phase() == phase::serving && state_->shared().doubt.empty();
 }
@@ -557,15 +571,25 @@ bool replica::can_acknowledge(instant now) const {
   return accepts_changes() && state_->shipper().active_count() >= shared.options.active_slaves_min &&
          (shared.storage_trouble.empty() || shared.storage_refused_at < now - refusal_memory);
 }
+bool replica::is_outdated() const noexcept {
+  return current_phase() == phase::stepped_down || better_replica() || !state_->shared().later_term.empty();
+}
+const std::optional<self_description>& replica::better_replica() const noexcept {
+  return state_->for_clients().target();
+}
 bool replica::is_cut_off() const noexcept { return state_->dealings() && state_->dealings()->is_cut_off(); }
 bool replica::awaits_founding() const noexcept { return state_->dealings() && state_->dealings()->awaits_founding(); }
-instant replica::last_contact() const noexcept { return state_->last_contact(); }
+instant replica::last_contact() const noexcept {
+  return state_->as_slave() ? state_->as_slave()->last_contact() : instant::min();
+}
 bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
 std::optional<replica_info> replica::current_master() const { return state_->current_master(); }
 const std::vector<replica_info>& replica::known_replicas() const noexcept {
   return state_->shared().journal.meta().known_replicas;
 }
-std::optional<peer_id> replica::master_peer() const { return state_->master_peer(); }
+std::optional<peer_id> replica::master_peer() const {
+  return state_->as_slave() ? state_->as_slave()->master_peer() : std::nullopt;
+}
 bool replica::is_active_slave(peer_id peer) const { return state_->shipper().is_active(peer); }
 std::optional<peer_id> replica::slave_peer(std::string_view name) const { return state_->shipper().peer_of(name); }
 std::map<std::string, std::string> replica::recent_refusals(instant now) const {

@@ -98,6 +98,13 @@ class replica {
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
+  /// The client endpoints have opened. Other replicas may know only these, so two that start together can miss each
+  /// other until now. A master therefore asks once more before it takes changes, and at least one of the two hears the
+  /// other.
+  void handle_listening(instant now);
+  /// A node has seen a later term than this master's; an empty `trouble` ends that. A node's word deposes no master, so
+  /// the master only searches for its successor, and `is_outdated` meanwhile.
+  void handle_later_term(std::string trouble, instant now);
   void handle_tick(instant now);
   /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
   /// An unanswered proposal fails with `outcome_unknown` if its commit has begun, and otherwise with `unavailable`.
@@ -120,6 +127,10 @@ class replica {
   [[nodiscard]] bool accepts_changes() const noexcept;
   /// It accepts changes, has the slaves that they need, and its store has not refused one just now.
   [[nodiscard]] bool can_acknowledge(instant now) const;
+  /// This replica knows that it may lack changes, so it must not tell a client that something does not exist.
+  [[nodiscard]] bool is_outdated() const noexcept;
+  /// See `referral`. It is set only while this replica `is_outdated`.
+  [[nodiscard]] const std::optional<self_description>& better_replica() const noexcept;
   /// The arbiter's record shows a live master that this replica does not reach.
   [[nodiscard]] bool is_cut_off() const noexcept;
   /// This replica and the arbiter are empty, and it has met no replica with data. Others must be able to learn that.

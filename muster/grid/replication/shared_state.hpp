@@ -17,6 +17,7 @@
 #include "muster/grid/replication/message_codec.hpp"
 #include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/ready.hpp"
+#include "muster/grid/replication/role_machine.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
 namespace muster::replication {
@@ -35,7 +36,7 @@ struct shared_state {
         random{entropy},
         incarnation{uuid::random(entropy)},
         journal{std::move(meta), std::move(log), options},
-        role_{role_at_start(options, journal.meta())} {
+        state_{role_at_start(options, journal.meta())} {
     if (options.has_arbiter) {
       disk = journal.meta().disk.is_none() || options.initdb_from_replica ? uuid::random(random) : journal.meta().disk;
     }
@@ -48,9 +49,10 @@ struct shared_state {
   prng& random;
   uuid incarnation;  ///< a random id of this process
   replication::journal journal;
-  replication::phase phase{replication::phase::asking};
   /// Why an operator must act; empty while all is well.
   std::string trouble;
+  /// Set while a node tells this master of a later term; see `replica::handle_later_term`.
+  std::string later_term;
   /// Set while the store refuses changes. The replica still serves the data that it has.
   std::string storage_trouble;
   instant storage_refused_at{instant::min()};  ///< when it last refused a change
@@ -70,7 +72,14 @@ struct shared_state {
   std::string doubt;                   ///< set while this master may have been replaced, and refuses changes
   std::string arbiter_trouble;
 
-  [[nodiscard]] replication::role role() const noexcept { return role_; }
+  [[nodiscard]] replication::role role() const noexcept { return state_.role; }
+  [[nodiscard]] replication::phase phase() const noexcept { return state_.phase; }
+  /// Nothing else changes the role or the phase.
+  void transit(role_event happened) {
+    const auto next = transition(state_, happened);
+    MUSTER_INVARIANT(next.has_value(), "the role's state machine allows this event");
+    state_ = *next;
+  }
   /// The role at a start for which the database has no `appointment`.
   [[nodiscard]] replication::role configured_role() const noexcept {
     return options.keeps_role ? role::slave : options.role;
@@ -82,14 +91,14 @@ struct shared_state {
   }
 
   /// True for a master, even a read-only one, that has finished its start and has not stepped down or failed.
-  [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
+  [[nodiscard]] bool is_master_now() const noexcept { return phase() == phase::serving || phase() == phase::read_only; }
 
   [[nodiscard]] self_description describe_self() const {
     return {.versions = options.versions,
             .name = options.name,
             .incarnation = incarnation,
-            .role = role_,
-            .phase = phase,
+            .role = role(),
+            .phase = phase(),
             .history = history(),
             .endpoints = options.endpoints,
             .disk = disk,
@@ -143,8 +152,7 @@ struct shared_state {
   }
 
  private:
-  friend class starter;
-  replication::role role_;
+  role_state state_;
 };
 
 }  // namespace muster::replication

@@ -259,7 +259,7 @@ TEST_F(start, as_master_by_mistake_does_not_depose_the_master_later) {
   // A is started as master again. This time M is running, so the start is refused, and M is not affected.
   start_replica("A", role::master);
   ASSERT_TRUE(is_refused("A"));
-  EXPECT_NE(cluster_.last_event_message("A", event_kind::start_refused).find("'M' is running as the master"),
+  EXPECT_NE(cluster_.last_event_message("A", event_kind::start_refused).find("holds acknowledged changes"),
             std::string::npos);
   join("A");
   EXPECT_TRUE(cluster_.is("M", phase::serving));
@@ -502,11 +502,9 @@ TEST_F(start, by_force_begins_a_term_above_all_others_and_the_running_master_ste
   start_replica("M", role::master, /*force=*/true);
   ASSERT_TRUE(serves("M"));
   EXPECT_EQ(term_of("M").number, 3U);
-  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::stepped_down); }, seconds{30}));
+  ASSERT_TRUE(becomes_active("A"));
   const auto ticket = cluster_.propose("A", "x=1");
   EXPECT_EQ(cluster_.answer("A", ticket)->error().code, errc::not_master);
-  start_replica("A", role::slave);
-  EXPECT_TRUE(becomes_active("A"));
 }
 
 TEST_F(start, of_a_restored_database_begins_a_new_term) {

@@ -13,24 +13,26 @@
 namespace muster::replication {
 
 void starter::start_as(role wanted, instant now) {
-  shared_.role_ = wanted;
   if (wanted == role::slave) return start_as_slave();
-  shared_.phase = phase::asking;
+  shared_.transit(role_event::ask);
   stage_ = stage::asking;
   discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
 }
 
-role starter::suspend() noexcept { return std::exchange(shared_.role_, role::slave); }
+void starter::resume(const std::vector<self_description>& others) {
+  shared_.transit(role_event::ask);
+  shared_.options.force = false;
+  term_begun_message_.clear();
+  decide_start_as_master(others);
+}
 
 void starter::promote(bool asks_others, instant now) {
   is_promotion_ = true;
-  shared_.role_ = role::master;
   asks_others ? start_as(role::master, now) : decide_start_as_master(/*others=*/{});
 }
 
 void starter::take_over(const claim& won) {
   is_promotion_ = true;
-  shared_.role_ = role::master;
   new_meta_ = shared_.journal.meta();
   history& own = new_meta_.history;
   own.database = won.record.database;
@@ -53,14 +55,22 @@ bool starter::may_yield_to(const self_description& other) const {
   // An appointed master has no configuration to correct, so a refusal would keep it down for good.
   if (is_promotion_ || shared_.configured_role() == role::slave) return true;
   const auto found = compare(shared_.history(), other.history);
-  return options.name == options.master_name && !options.read_only && other.name != options.name &&
-         is_serving_master(other) && found.has_same_database() &&
-         (options.initdb_from_replica || found.relation == relation::successor);
+  if (options.name != options.master_name || options.read_only || other.name == options.name) return false;
+  if (is_serving_master(other)) {
+    return found.has_same_database() && (options.initdb_from_replica || found.relation == relation::successor);
+  }
+  return is_starting_master(other) && found.is_successor();
+}
+
+bool starter::may_await_successor(const self_description& other) const {
+  const auto& options = shared_.options;
+  return options.name == options.master_name && !options.read_only && other.role == role::slave &&
+         other.name != options.name && shared_.journal.meta().last_role == role::master && !shared_.unasked.empty() &&
+         compare(shared_.history(), other.history).is_successor();
 }
 
 void starter::yield(std::string objection) {
   objection_ = std::move(objection);
-  shared_.role_ = role::slave;
   shared_.report(
       event_kind::became_slave, shared_.options.name,
       fmt::format("'{}' runs as a slave, because it may not be master: {}", shared_.options.name, objection_));
@@ -70,7 +80,7 @@ void starter::yield(std::string objection) {
 void starter::start_as_slave() {
   new_meta_ = shared_.journal.meta();
   term_begun_message_.clear();
-  shared_.phase = phase::storing_role;
+  shared_.transit(role_event::become_slave);
   // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
   // yet stores no role. With an arbiter the role is open until the replica follows a master.
   if (new_meta_.history.has_database() && !shared_.options.has_arbiter) {
@@ -134,6 +144,13 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
     if (may_yield_to(*verdict.conflicting_replica)) {
       return yield(is_promotion_ ? verdict.cause_for_promotion(shared_.options.force) : verdict.cause());
     }
+    if (may_await_successor(*verdict.conflicting_replica)) {
+      shared_.transit(role_event::step_down);
+      shared_.trouble = *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica);
+      shared_.report(event_kind::stepped_down, verdict.conflicting_replica->name, shared_.trouble);
+      stage_ = stage::done;
+      return;
+    }
     refuse(
         *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica) +
         (shared_.options.read_only
@@ -149,7 +166,7 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
   if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
     // A read-only start does not change the role of the database. If a new term is needed, the next start without
     // --readonly begins it. `storing_role` is the last phase of every start, even if there is nothing to store.
-    shared_.phase = phase::storing_role;
+    shared_.transit(role_event::become_master);
     stage_ = stage::done;
     return;
   }
@@ -169,8 +186,9 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
     const term new_term = term::begun_by(origin, *verdict.new_term_number, shared_.random);
     new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
     new_meta_.abandoned = verdict.abandoned;
+    const char* restart_cause = shared_.options.force ? "the start was forced" : "its successor is a slave again";
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
-                        : verdict.kind == start_kind::restart ? "the start was forced"
+                        : verdict.kind == start_kind::restart ? restart_cause
                         : is_promotion_                       ? "this replica was promoted"
                         : new_meta_.last_role                 ? "a slave's database was started as master"
                                                               : "a restored database was started as master";
@@ -183,7 +201,7 @@ void starter::store_role_of_master() {
   new_meta_.last_role = role::master;
   new_meta_.disk = shared_.disk;
   new_meta_.appointed = shared_.appointment_as(role::master);
-  shared_.phase = phase::storing_role;
+  shared_.transit(role_event::become_master);
   stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
 }
 
@@ -216,7 +234,7 @@ void starter::handle_committed(const result<void>& outcome) {
 
 void starter::refuse(const std::string& text) {
   stage_ = stage::refused;
-  shared_.phase = phase::start_refused;
+  shared_.transit(role_event::refuse_start);
   shared_.trouble = text;
   shared_.report(event_kind::start_refused, shared_.options.name, text);
 }

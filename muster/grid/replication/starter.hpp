@@ -10,14 +10,14 @@
 namespace muster::replication {
 
 /// Starts a replica in a role, and again whenever that changes. A master first asks the known replicas whether it may
-/// serve. Both master and slave then persist their role before they do anything else. Only this class sets the role.
+/// serve. Both master and slave then persist their role before they do anything else.
 class starter {
  public:
   explicit starter(shared_state& shared) noexcept : shared_{shared} {}
 
   void start_as(role wanted, instant now);
-  /// Makes the replica a slave while it copies a database, until the next start. Returns its former role.
-  [[nodiscard]] role suspend() noexcept;
+  /// A master that has stepped down serves again. `is_role_vacant` must hold for `others`.
+  void resume(const std::vector<self_description>& others);
   /// Makes a running slave the master. If it is refused, it starts as a slave again. The store must be idle.
   void promote(bool asks_others, instant now);
   /// Likewise, in the term that the arbiter has granted.
@@ -48,6 +48,8 @@ class starter {
   void report_silent_replicas(const std::vector<self_description>& others);
   void decide_start_as_master(const std::vector<self_description>& others);
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
+  /// Whether the master of the later term that `other` knows may be among the silent replicas.
+  [[nodiscard]] bool may_await_successor(const self_description& other) const;
   void yield(std::string objection);
 
   shared_state& shared_;

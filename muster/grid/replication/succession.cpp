@@ -14,7 +14,7 @@ result<void> succession::check_idle() const {
 result<void> succession::check_request(const std::string& successor) const {
   const auto& name = shared_.options.name;
   if (auto idle = check_idle(); !idle) return idle;
-  if (shared_.phase == phase::serving) {
+  if (shared_.phase() == phase::serving) {
     if (!own_.arbitration &&
         std::ranges::count(own_.shipper.listable_slaves({}), successor, &listed_replica::name) != 0) {
       return fail(errc::conflict, "'{}' has an arbiter and master '{}' has none; finish adopting or dropping it first",
@@ -23,8 +23,8 @@ result<void> succession::check_request(const std::string& successor) const {
     if (successor == name || own_.shipper.peer_of(successor)) return {};
     return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
   }
-  if (shared_.role() == role::master || !own_.follower || shared_.phase == phase::storing_role ||
-      shared_.phase == phase::copying || !shared_.history().has_database()) {
+  if (shared_.role() == role::master || !own_.follower || shared_.phase() == phase::storing_role ||
+      shared_.phase() == phase::copying || !shared_.history().has_database()) {
     return fail(errc::unavailable, "replica '{}' is starting, is read-only or has stepped down", name);
   }
   if (const auto master = own_.follower->current_master()) {
@@ -79,7 +79,7 @@ void succession::begin_promotion(mandate source, instant now) {
 
 void succession::leave_full_disk(instant now) {
   if (shared_.storage_refused_at <= ignores_full_disk_until_ || shared_.storage_trouble.empty()) return;
-  if (!own_.arbitration || shared_.phase != phase::serving || own_.arbitration->is_arbiter_away()) return;
+  if (!own_.arbitration || shared_.phase() != phase::serving || own_.arbitration->is_arbiter_away()) return;
   const auto successor = slave_with_room();
   if (!successor) return;
   shared_.report(event_kind::storage_refused, shared_.options.name,
@@ -139,24 +139,30 @@ void succession::follow_arbiter(instant now) {
     deadline_ = instant_never;
   }
   if (!own_.leader) return;
-  if (const auto successor = own_.arbitration->successor(); successor && shared_.phase == phase::serving) {
-    own_.leader->give_way(fmt::format("'{}' has taken over", *successor), now);
+  if (const auto successor = own_.arbitration->successor(); successor && shared_.phase() == phase::serving) {
+    own_.leader->give_way(fmt::format("'{}' has taken over", *successor));
   }
-  if (shared_.phase == phase::stepped_down && shared_.current_step_owner == step_owner::none) {
-    interrupt();
-    become_slave(/*restraint=*/{}, now);
-  }
+}
+
+void succession::leave_stepped_down(instant now) {
+  const auto vacancy = own_.leader->take_vacancy();
+  if (shared_.current_step_owner != step_owner::none || !(vacancy || own_.leader->has_given_way())) return;
+  interrupt();
+  if (own_.leader->has_given_way()) return become_slave(/*restraint=*/{}, now);
+  own_.leader.reset();
+  own_.starter.resume(*vacancy);
 }
 
 void succession::proceed(instant now) {
   if (own_.arbitration) follow_arbiter(now);
+  if (own_.leader && shared_.phase() == phase::stepped_down) leave_stepped_down(now);
   switch (stage_) {
     case stage::idle: return leave_full_disk(now);
     case stage::resigning: return;
     case stage::asking_arbiter: return await_arbiter(now);
     case stage::draining: return resign_if_drained(now);
     case stage::awaiting_successor:
-      if (shared_.phase == phase::active && own_.follower->last_master() == successor_) return finish({});
+      if (shared_.phase() == phase::active && own_.follower->last_master() == successor_) return finish({});
       if (now < deadline_) return;
       return finish(
           fail(errc::outcome_unknown,
@@ -203,7 +209,7 @@ void succession::handle_committed(const result<void>& outcome, instant now) {
   if (is_leaving_full_disk_) ignores_full_disk_until_ = now + shared_.options.full_disk_handover_interval;
   const auto text = fmt::format("master '{}' has handed over to '{}'", shared_.options.name, successor_);
   own_.shipper.appoint(successor_, text);
-  own_.leader->stop(phase::storing_role, refusal::not_master, {errc::not_master, text}, now);
+  own_.leader->step_down(refusal::not_master, text);
   shared_.report(event_kind::became_slave, shared_.options.name, text);
   become_slave(/*restraint=*/shared_.options.takeover_timeout / 2, now);
   stage_ = stage::awaiting_successor;
@@ -212,6 +218,7 @@ void succession::handle_committed(const result<void>& outcome, instant now) {
 
 void succession::become_slave(duration restraint, instant now) {
   own_.leader.reset();
+  shared_.trouble.clear();
   if (own_.arbitration) own_.arbitration->stand_by(now, restraint);
   own_.starter.start_as(role::slave, now);
 }

@@ -67,6 +67,8 @@ class succession {
   void begin_draining(instant now);
   void ask_arbiter(arbitration::order order, instant now);
   void follow_arbiter(instant now);
+  /// Leads a master that has stepped down back into the grid.
+  void leave_stepped_down(instant now);
   void await_arbiter(instant now);
   /// The leader must have stopped. For `restraint`, see `arbitration::stand_by`.
   void become_slave(duration restraint, instant now);

@@ -2,6 +2,7 @@
 
 #include <vector>
 #include "muster/grid/deployment/observation/map_difference.hpp"
+#include "muster/grid/services/kept_programs.hpp"
 
 namespace muster::services {
 namespace {
@@ -147,8 +148,10 @@ void view_builder::update_server(const std::string& id) {
     for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get())) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
       stale.erase(at);
-      const bool is_kept = known.is_in_reload && one.verdict.is_idle && passes_on(at, one.node);
-      if (!is_kept) put(at, on_host(std::move(one), agent));
+      if (kept_programs::is_kept(server->entry) != kept_.contains(at)) erase(at);
+      if (kept_programs::is_kept(server->entry)) kept_.insert(at);
+      const bool still_passes = known.is_in_reload && one.verdict.is_idle && passes_on(at, one.node);
+      if (!still_passes) put(at, on_host(std::move(one), agent));
     }
   } else if (known.adapters.empty()) {
     servers_.erase(id);
@@ -252,7 +255,7 @@ void view_builder::count_claims(const instance& one, int step) {
 }
 
 void view_builder::put(const place& at, instance next) {
-  if (next.server.empty()) {
+  if (next.server.empty() || kept_.contains(at)) {
     editor_.put(at, std::move(next), now_ms_);
     return;
   }
@@ -268,7 +271,8 @@ void view_builder::put(const place& at, instance next) {
 }
 
 void view_builder::erase(const place& at) {
-  if (const auto* known = editor_.find(at); known != nullptr && !known->server.empty()) count_claims(*known, -1);
+  const auto* known = editor_.find(at);
+  if (kept_.erase(at) == 0 && known != nullptr && !known->server.empty()) count_claims(*known, -1);
   editor_.erase(at);
 }
 

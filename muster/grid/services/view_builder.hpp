@@ -71,6 +71,7 @@ class view_builder {
   view_inputs inputs_;
   view_editor editor_;
   std::map<place, instance> excluded_;
+  std::set<place> kept_;  ///< the instances of `kept_programs`, which claim nothing
   std::vector<event> events_;
   std::map<std::string, server_places, std::less<>> servers_;
   std::map<std::string, names, std::less<>> servers_of_node_;

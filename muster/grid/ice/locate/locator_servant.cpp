@@ -73,7 +73,7 @@ byte_servant::reply_kind locator_servant::answer(const std::string& operation, b
 byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& reply) {
   const auto request = unwrap(locator::read_identity(params));
   const auto state = service_.current();
-  auto lookup = locator::resolver::find_object(state->view, request.params);
+  auto lookup = locator::resolver::find_object(state->client_view(), request.params);
   // `state->view` does not contain `<instance>/MusterReplica`. `is_reserved` checks that the category is `<instance>`.
   if (!lookup.is_found() && request.params.name == replica_object_name &&
       state->view.builtins->is_reserved(request.params)) {
@@ -108,11 +108,11 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   }
 
   const auto request = unwrap(locator::read_string(encapsulation));
-  if (options_.icegrid != nullptr && ask_icegrid(incoming, request, state->view, current)) return false;
-  if (!filters_.groups().is_empty() && filter_members(incoming, request, state->view, current)) return false;
+  if (options_.icegrid != nullptr && ask_icegrid(incoming, request, state->client_view(), current)) return false;
+  if (!filters_.groups().is_empty() && filter_members(incoming, request, state->client_view(), current)) return false;
   auto& buffers = scratch_of_this_thread();
-  auto lookup =
-      resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.group_proxy);
+  auto lookup = resolver_.find_adapter(state->client_view(), request.params, request.version, buffers.random,
+                                       buffers.group_proxy);
   if (lookup.should_wait()) {
     waiting_request waiting{std::string{request.params},
                             request.version,
@@ -173,7 +173,7 @@ bool locator_servant::ask_icegrid(IceInternal::Incoming& incoming, const adapter
 
 void locator_servant::answer_or_activate(waiting_request request) {
   const auto state = service_.current();
-  auto lookup = find_again(request, state->view);
+  auto lookup = find_again(request, state->client_view());
   if (!lookup.should_wait()) return answer_later(request, lookup);
   answer_after_activation(std::move(request), std::move(lookup.to_activate));
 }
@@ -192,7 +192,7 @@ void locator_servant::answer_after_activation(waiting_request request, locator::
                                                : request.id;
   auto on_done = [this, request = std::move(request)](const deployment::request_outcome& outcome) {
     const auto state = service_.current();
-    const auto lookup = find_again(request, state->view);
+    const auto lookup = find_again(request, state->client_view());
     // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because Ice
     // on the client retries after an exception, but not after a null proxy. A stopping replica has already closed its
     // endpoints, so the retry goes to another replica.

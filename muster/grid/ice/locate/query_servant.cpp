@@ -87,7 +87,7 @@ bool query_servant::filter_objects(IceInternal::Incoming& incoming, byte_view pa
   const auto state = service_.current();
   auto list = [state, type, communicator = current.adapter->getCommunicator()] {
     proxy_list proxies;
-    for (const auto encoded : locator::find_all_objects_of_type(state->view, type)) {
+    for (const auto encoded : locator::find_all_objects_of_type(state->client_view(), type)) {
       if (auto proxy = to_proxy(communicator, encoded)) proxies.push_back(*std::move(proxy));
     }
     return proxies;
@@ -107,8 +107,8 @@ bool query_servant::filter_objects(IceInternal::Incoming& incoming, byte_view pa
     } else if (kind == query_kind::object_by_type && !views.empty()) {
       locator::append_proxy_reply(version, views[random.below(views.size())], reply);
     } else {
-      locator::append_proxy_reply(version, locator::pick_on_least_loaded_node(state->view, views, sample, random),
-                                  reply);
+      locator::append_proxy_reply(
+          version, locator::pick_on_least_loaded_node(state->client_view(), views, sample, random), reply);
     }
     return reply;
   };
@@ -119,13 +119,13 @@ bool query_servant::filter_objects(IceInternal::Incoming& incoming, byte_view pa
 bool query_servant::filter_replicas(IceInternal::Incoming& incoming, byte_view params, const Ice::Current& current) {
   const auto request = unwrap(locator::read_proxy(params));
   const auto state = service_.current();
-  const std::string group{locator::with_adapter_id(state->view, request.params.view()).adapter_id};
-  const auto filter_id = locator::resolver::filter_of(state->view, group);
+  const std::string group{locator::with_adapter_id(state->client_view(), request.params.view()).adapter_id};
+  const auto filter_id = locator::resolver::filter_of(state->client_view(), group);
   if (!filter_id || filters_.groups().find(*filter_id).empty()) return false;
 
   Ice::StringSeq ids;
   std::map<std::string, bytes> replicas;
-  for (auto& replica : locator::find_all_replicas(state->view, request.params.view())) {
+  for (auto& replica : locator::find_all_replicas(state->client_view(), request.params.view())) {
     ids.emplace_back(catalog::trusted_view(replica).adapter_id);
     replicas.emplace(ids.back(), std::move(replica));
   }
@@ -145,7 +145,7 @@ bool query_servant::filter_replicas(IceInternal::Incoming& incoming, byte_view p
 
 byte_servant::reply_kind query_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
   const auto state = service_.current();
-  const auto& view = state->view;
+  const auto& view = state->client_view();
   auto& random = random_of_this_thread(seed_);
 
   if (operation == "findObjectById") {

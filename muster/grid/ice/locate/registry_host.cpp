@@ -11,6 +11,7 @@
 #include "muster/grid/ice/locate/locator_registry_servant.hpp"
 #include "muster/grid/ice/locate/locator_servant.hpp"
 #include "muster/grid/ice/locate/query_servant.hpp"
+#include "muster/grid/ice/locate/referring_servant.hpp"
 #include "muster/grid/ice/locate/stock_refusal_servant.hpp"
 #include "muster/grid/ice/locate/user_account_servant.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -180,6 +181,7 @@ void registry_host::open() {
   // the service has published the new endpoints. `describe` serves only as a barrier: the service handles calls in
   // order, so the callback runs after `set_endpoints` has taken effect.
   service_->set_endpoints(endpoints());
+  service_->roles().handle_listening();
   service_->describe([this](const replication::status&) { background_.post([this] { activate_adapters(); }); });
 }
 
@@ -242,16 +244,17 @@ void registry_host::add_own_servants() {
   // Other replicas and nodes look up this identity at the locator to learn this replica's internal endpoints.
   auto replica = published_endpoints(internal_).with_identity({"MusterReplica", instance});
   auto* const icegrid = options_.icegrid;
-  const auto for_both_grids = [&](const std::shared_ptr<Ice::Object>& servant) {
-    return icegrid != nullptr ? with_icegrid_peers(servant, *icegrid) : servant;
+  const auto for_clients = [&](const std::shared_ptr<Ice::Object>& servant) {
+    const auto referring = with_referrals(servant, *service_, settings.replica_name);
+    return icegrid != nullptr ? with_icegrid_peers(referring, *icegrid) : referring;
   };
-  const auto locator = for_both_grids(
+  const auto locator = for_clients(
       std::make_shared<locator_servant>(*service_, metrics_, log_, *filters_,
                                         locator_servant_options{std::move(replica), options_.seed,
                                                                 /*logs_unknown=*/settings.trace.locator > 0, icegrid}));
   client_->add(locator, {"Locator", instance});
   client_->add(locator, {"Locator-" + settings.replica_name, instance});
-  client_->add(for_both_grids(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1)),
+  client_->add(for_clients(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1)),
                {"Query", instance});
   client_->add(std::make_shared<finder_servant>(*service_), {"LocatorFinder", "Ice"});
   const auto registry = std::make_shared<locator_registry_servant>(*service_, metrics_, log_, settings);

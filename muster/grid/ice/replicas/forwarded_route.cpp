@@ -25,7 +25,7 @@ Ice::Context context_of(const api::credentials& sender) {
 
 void replica_transport::forward_route(const api::credentials& sender, const api::request& asked,
                                       const api::responder& done) {
-  if (const auto state = service().current(); state->is_stuck) {
+  if (const auto state = service().current(); state->is_stuck()) {
     return done(api::to_response({errc::unavailable, state->trouble}));
   }
   const auto on_reply = [done](int status, std::string answer) {

@@ -168,13 +168,14 @@ class replica_transport::discovery_round {
   using found_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
   using failure_handler = std::function<void(const std::exception_ptr&)>;
 
-  /// Looks up an object. Tries once more if the connection was lost: a connection from an earlier round may have ended
-  /// while this process was suspended, and Ice notices that only at the next request.
+  /// Looks up an object. Tries once more if the failure may be older than the request. A connection from an earlier
+  /// round may have ended while this process was suspended, and Ice notices that only at the next request. And Ice lets
+  /// a request share an earlier round's attempt to connect, which a replica that listens by now may have refused.
   static void find_object(const std::shared_ptr<Ice::LocatorPrx>& locator, const Ice::Identity& id,
                           const found_handler& on_found, const failure_handler& on_failed, bool is_retry = false) {
     try_send([&] {
       locator->findObjectByIdAsync(id, on_found, [=](const std::exception_ptr& exception) {
-        if (!is_retry && is_connection_loss(exception)) {
+        if (!is_retry && may_be_old_failure(exception)) {
           find_object(locator, id, on_found, on_failed, /*is_retry=*/true);
         } else {
           on_failed(exception);
@@ -183,10 +184,12 @@ class replica_transport::discovery_round {
     });
   }
 
-  static bool is_connection_loss(const std::exception_ptr& exception) {
+  static bool may_be_old_failure(const std::exception_ptr& exception) {
     try {
       std::rethrow_exception(exception);
     } catch (const Ice::ConnectionLostException&) {
+      return true;
+    } catch (const Ice::ConnectionRefusedException&) {
       return true;
     } catch (const Ice::CloseConnectionException&) {
       return true;

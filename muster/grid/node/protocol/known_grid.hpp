@@ -19,6 +19,23 @@ struct server_history {
   friend bool operator==(const server_history&, const server_history&) = default;
 };
 
+/// What a node remembers of a server even without its plan.
+struct server_record {
+  std::uint64_t fingerprint{0};  ///< of the plan
+  server_names names{};
+
+  friend bool operator==(const server_record&, const server_record&) = default;
+};
+
+/// What release 0.6.0 has added to `known_grid`. It is left out if it is empty, or if there is no `server_history`.
+struct grid_details {
+  std::map<std::string, server_record> servers{};
+  std::uint64_t listing_term{0};              ///< of the master that has sent the last `member_list`
+  std::vector<std::string> unmet_replicas{};  ///< those of `known_grid::replicas` which that master has never listed
+
+  friend bool operator==(const grid_details&, const grid_details&) = default;
+};
+
 /// The grid to which a node belongs, as the node stores it. The order of the members is the stored format.
 struct known_grid {
   std::uint32_t format{1};
@@ -27,6 +44,7 @@ struct known_grid {
   std::vector<member> replicas{};
   known_history history{};                  ///< the furthest that the node's sources have shown
   std::optional<server_history> servers{};  ///< nothing until the first assignment; release 0.4.0 stores none
+  grid_details details{};
 
   friend bool operator==(const known_grid&, const known_grid&) = default;
 };

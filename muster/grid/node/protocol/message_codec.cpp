@@ -5,6 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include <xxhash.h>
+
 #include "muster/base/record_codec.hpp"
 #include "muster/grid/node/protocol/envelope.hpp"
 
@@ -36,6 +38,17 @@ class message_writer : public record_writer<message_writer> {
   }
   void put(const std::optional<server_history>& servers) {
     if (servers) put<server_history>(*servers);
+  }
+  void put(const grid_details& /*stored at the end of its grid*/) {}
+  void put(const known_grid& grid) {
+    put<known_grid>(grid);
+    if (grid.servers && grid.details != grid_details{}) put<grid_details>(grid.details);
+  }
+  void put(const missing_changes& message) {
+    put(message.history);
+    put(message.changed_servers);
+    put(message.kept_servers);
+    if (!message.kept_names.empty()) put(message.kept_names);
   }
   void put(const report& message) {
     put(message.servers);
@@ -100,6 +113,15 @@ class message_reader : public record_reader<message_reader> {
   void get(std::optional<server_history>& servers) {
     if (!in_.at_end()) get<server_history>(servers.emplace());
   }
+  void get(grid_details& details) {
+    if (!in_.at_end()) get<grid_details>(details);
+  }
+  void get(missing_changes& message) {
+    get(message.history);
+    get(message.changed_servers);
+    get(message.kept_servers);
+    if (!in_.at_end()) get(message.kept_names);
+  }
   void get(report& message) {
     get(message.servers);
     if (in_.at_end()) return;
@@ -156,6 +178,11 @@ result<running_server> decode_running_server(byte_view input) { return read_stor
 
 bytes encode_known_grid(const known_grid& grid) { return envelope::seal(grid.database, write_message(grid)); }
 result<known_grid> decode_known_grid(byte_view input) { return read_stored_record<known_grid>(input); }
+
+std::uint64_t fingerprint_of(const descriptor::server_plan& plan) {
+  const auto encoded = write_message(plan);
+  return XXH3_64bits(encoded.data(), encoded.size());
+}
 
 bytes encode_stored_plans(const stored_plans& plans) { return envelope::seal(plans.database, write_message(plans)); }
 result<stored_plans> decode_stored_plans(byte_view input) { return read_stored_record<stored_plans>(input); }

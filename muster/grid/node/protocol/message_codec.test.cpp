@@ -160,6 +160,17 @@ TEST(a_known_grid, may_end_with_the_history_of_its_servers) {
   EXPECT_EQ(decode_known_grid(encode_known_grid(stored)), stored);
 }
 
+TEST(wire, version_8_has_the_names_of_kept_servers) {
+  const server_names names{.application = "a", .adapters = {{"i", "n", "g"}}, .service = {{"P", "v"}}};
+  const missing_changes sent{.kept_servers = {{"t", "a"}}, .kept_names = {{"t", names}}};
+  const auto expected = tests::golden("nodes-8")["missing_changes"];
+  EXPECT_EQ(encode(sent), expected);
+  EXPECT_EQ(std::get<missing_changes>(decode_to_replica(expected).value()), sent);
+  const known_grid stored{.servers = server_history{}, .details = {{{"t", {5}}}, 2, {"b"}}};
+  EXPECT_EQ(envelope::open(encode_known_grid(stored))->content, tests::golden("nodes-8")["known_grid"]);
+  EXPECT_EQ(decode_known_grid(encode_known_grid(stored)), stored);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},

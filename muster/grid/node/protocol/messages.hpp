@@ -25,7 +25,7 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 7;
+inline constexpr std::uint32_t version_newest = 8;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
 /// answers assignments in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
@@ -43,6 +43,14 @@ inline constexpr std::uint32_t version_with_warnings = 6;
 inline constexpr std::uint32_t version_with_missing_changes = 7;
 inline constexpr std::uint32_t version_with_revocations = 7;
 inline constexpr std::uint32_t version_with_environment_files = 7;
+/// From this version on, `missing_changes` has the `server_names` of the kept servers.
+inline constexpr std::uint32_t version_with_kept_names = 8;
+/// From this version on, an agent understands `agents::standing`.
+inline constexpr std::uint32_t version_with_standing = 8;
+
+/// A node finds a replica of its grid within this time after that has begun to serve. So a starting replica awaits its
+/// nodes for as long, before it answers for them or is promoted.
+inline constexpr duration arrival_time = std::chrono::seconds{5};
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -203,17 +211,30 @@ struct complaint {
   std::string text{};  ///< for the operator, with the remedy; empty if the cause has gone
 };
 
+/// The names under which clients find a server.
+struct server_names {
+  std::string application{};
+  std::vector<descriptor::adapter_plan> adapters{};
+  std::vector<catalog::encoded_proxy> objects{};  ///< the well-known objects of its adapters and their groups
+  std::vector<descriptor::property> service{};    ///< its properties `Muster.Service.*`
+
+  friend bool operator==(const server_names&, const server_names&) = default;
+};
+
 /// What the node knows, and the replica lacks. Each replaces the last one of the session. Needs
 /// `version_with_missing_changes`.
 struct missing_changes {
   static constexpr std::size_t names_max = 20;
 
-  known_history history{};  ///< empty if the replica lacks nothing of it
+  known_history history{};  ///< empty if the replica lacks neither a change nor the last term
   /// The node's servers that the missing part of `history` has changed; at most `names_max`.
   std::vector<std::string> changed_servers{};
   /// The servers that the node keeps as a former master has deployed them, although the grid has gone on without that.
   /// Each has the name of its application.
   std::map<std::string, std::string> kept_servers{};
+  /// Of the kept servers, and for an outdated replica of another term also of all changed ones. By their ids. Only with
+  /// `version_with_kept_names`; left out if it is empty.
+  std::map<std::string, server_names> kept_names{};
 
   friend bool operator==(const missing_changes&, const missing_changes&) = default;
 };

@@ -27,7 +27,7 @@ struct session_event {
   link_id link{};      ///< at a replica, it is set only with `data`
   std::string peer{};  ///< the name of the other side; at a node, it is set only with `opened`
   bytes content{};
-  std::uint32_t version{0};  ///< of the session's protocol; it is set only with `opened`
+  std::uint32_t version{0};  ///< of the session's protocol; it is set only with `opened`, and at a replica with `data`
 };
 
 }  // namespace muster::node_protocol

@@ -67,7 +67,13 @@ bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant
   if (!is_reload) withheld_until_ = now + stored_knowledge_delay;
   last_contact_ = now - age_of(stored.last_contact_ms);
   is_cut_off_ = stored.was_cut_off;
-  if (is_cut_off_) replicas_.doubt_lone_replica(now + remove_after_);
+  // As in `directory`, one machine that is missing proves nothing about the network.
+  const auto was_alive = [this](const machine_stamp& machine) {
+    return machine.name != reported_.host->name && machine.hearing == hearing::heard;
+  };
+  if (is_cut_off_ || std::ranges::count_if(stored.content.stamps, was_alive) >= 2) {
+    replicas_.doubt_lone_replica(now + remove_after_);
+  }
   facts_ = std::make_shared<const grid_facts>(*std::move(stored.facts));
   mirror_.restore(std::move(stored), now);
   return is_reload;
@@ -116,6 +122,7 @@ void agent::receive(link_id link, to_agent message, instant now) {
                  [&](sync_mark& mark) { marks_returned_ = std::max(marks_returned_, mark.number); },
                  [&](http_answer& given) { tunnel_.handle_answer(link, std::move(given), now); },
                  [&](attendance& present) { replicas_.handle_attendance(link, present); },
+                 [&](standing& told) { replicas_.handle_standing(link, told); },
                  [&](roll& given) { inquiries_.handle(link, given); },
                  [&](testimony& given) { inquiries_.handle(link, std::move(given), now); },
                  [&](auto& update) {
@@ -265,7 +272,7 @@ void agent::publish() {
       published_->facts == facts_ && published_->has_source == has_source_ && published_->is_starting == is_starting &&
       published_->follows_everything == follows_everything && published_->is_withheld == is_withheld &&
       published_->is_cut_off == is_cut_off_ && published_->source_name == replicas_.source_name() &&
-      published_->picture.knows_master == knows_master) {
+      published_->picture.knows_master == knows_master && published_->is_outdated == replicas_.is_source_outdated()) {
     return;
   }
   knowledge next{.picture = {mirror_.view(), reported_, knows_master},
@@ -278,7 +285,8 @@ void agent::publish() {
                  .stamps = mirror_.stamps(),
                  .source_name = std::string{replicas_.source_name()},
                  .is_cut_off = is_cut_off_,
-                 .is_withheld = is_withheld};
+                 .is_withheld = is_withheld,
+                 .is_outdated = replicas_.is_source_outdated()};
   if (facts_) next.picture.peers = facts_->peers;
   if (facts_ && replicas_.is_source_heard()) next.picture.leader = facts_->leader;
   MUSTER_INVARIANT(!published_ || next.picture.services.index >= published_->picture.services.index, "no index falls");

@@ -9,6 +9,8 @@ namespace {
 
 /// A census goes to all agents, so a thousand arrivals must not cause a thousand.
 constexpr duration census_interval = std::chrono::seconds{1};
+/// At each change of the master, replicas are outdated for a moment.
+constexpr duration standing_delay = std::chrono::seconds{1};
 /// In a grid within these limits, it costs little to send each change to each agent.
 constexpr std::size_t small_grid_agents_max = 100;
 constexpr std::size_t small_grid_instances_max = 1000;
@@ -26,10 +28,14 @@ void hub::handle_serving(bool is_new_grid, instant now, instant old_sessions_end
   if (accepts_agents_ && !is_new_grid) directory_.await_agents(std::max(now, old_sessions_end));
 }
 
+void hub::handle_standing(bool is_outdated, instant now) {
+  outdated_from_ = is_outdated ? std::min(outdated_from_, now + standing_delay) : instant_never;
+}
+
 void hub::handle_session(const session_event& happened, instant now) {
   using enum session_event::kind;
   const auto& agent = happened.peer;
-  if (happened.what == data) sessions_.try_emplace(agent, session{happened.link});
+  if (happened.what == data) sessions_.try_emplace(agent, session{happened.link, happened.version});
   const auto found = sessions_.find(agent);
   if (found == sessions_.end()) return;  // a node that is no agent
   auto& from = found->second;
@@ -96,6 +102,7 @@ void hub::end_session(const std::string& agent, const session& ended, instant no
 hub::ready hub::poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now) {
   for (auto& entry : directory_.poll_events()) ready_.events.push_back(std::move(entry));
   ready_.presence = directory_.poll_presence();
+  send_standing(now);
   for (auto& message : feed_.poll_messages(view, directory_, facts)) ready_.messages.push_back(std::move(message));
   for (auto& [link, answer] : std::exchange(answers_, {})) {
     ready_.messages.push_back({{link}, encode(std::move(answer))});
@@ -109,6 +116,18 @@ hub::ready hub::poll_ready(const services::view& view, bool knows_services, cons
     is_census_due_ = true;
   }
   return std::exchange(ready_, {});
+}
+
+void hub::send_standing(instant now) {
+  const bool is_outdated = now >= outdated_from_;
+  const bool has_changed = std::exchange(standing_.is_outdated, is_outdated) != is_outdated;
+  if (!has_changed && (!is_outdated || newcomers_.empty())) return;
+  std::vector<link_id> links;
+  for (const auto& [agent, known] : sessions_) {
+    const bool is_news = has_changed || std::ranges::count(newcomers_, known.link) != 0;
+    if (is_news && known.version >= node_protocol::version_with_standing) links.push_back(known.link);
+  }
+  if (!links.empty()) ready_.messages.push_back({std::move(links), encode(standing_)});
 }
 
 bool hub::has_urgent_news(bool knows_services) const {
@@ -140,7 +159,8 @@ void hub::send_census(const census& current, instant now) {
 }
 
 instant hub::next_deadline() const noexcept {
-  return std::min(directory_.next_deadline(), is_census_due_ ? next_census_ : instant_never);
+  return std::min({directory_.next_deadline(), is_census_due_ ? next_census_ : instant_never,
+                   standing_.is_outdated ? instant_never : outdated_from_});
 }
 
 }  // namespace muster::agents

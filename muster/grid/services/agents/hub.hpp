@@ -44,6 +44,8 @@ class hub {
   void handle_session(const session_event& happened, instant now);
   /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
+  /// See `standing`. The agents learn of it only if it lasts.
+  void handle_standing(bool is_outdated, instant now);
   void handle_tick(instant now) { directory_.handle_tick(now); }
   void forget(const std::string& agent) { directory_.forget(agent); }
 
@@ -54,6 +56,7 @@ class hub {
  private:
   struct session {
     link_id link;
+    std::uint32_t version{0};
     bool has_reported{false};
     bool is_rejected{false};
   };
@@ -62,6 +65,7 @@ class hub {
   void end_session(const std::string& agent, const session& ended, instant now);
   /// The attendance goes with it.
   void send_census(const census& current, instant now);
+  void send_standing(instant now);
   [[nodiscard]] bool has_urgent_news(bool knows_services) const;
   [[nodiscard]] std::vector<link_id> all_links() const;
 
@@ -72,6 +76,8 @@ class hub {
   std::vector<link_id> newcomers_;           ///< these have got no census yet
   census census_;                            ///< the last one that all have got
   attendance attendance_;                    ///< likewise
+  standing standing_;                        ///< likewise
+  instant outdated_from_{instant_never};
   instant next_census_{};
   bool is_census_due_{false};
   std::vector<std::pair<link_id, http_answer>> answers_;

@@ -135,6 +135,7 @@ bool inquiries::is_recent_enough(const statement& heard, instant now) {
 bool inquiries::accept_silence(const statement& of_source, bool is_only_witness, instant now) {
   const auto& told = of_source.picture.stamp;
   const auto* shown = mirror_.stamps().get(told.name);
+  if (shown != nullptr && replicas_.is_source_doubted()) return false;
   if (told.hearing == hearing::silent && shown != nullptr) {
     if (replicas_.is_source_cut_off()) return false;
     const bool may_be_cut_off = is_only_witness && replicas_.is_source_own();

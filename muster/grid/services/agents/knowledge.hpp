@@ -29,6 +29,7 @@ struct knowledge {
   std::string source_name{};
   bool is_cut_off{false};   ///< its last source was
   bool is_withheld{false};  ///< it comes from the disk and may be old, so callers wait a moment for a replica
+  bool is_outdated{false};  ///< its source is, so a service that it lacks may well exist
 
   [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr && !is_withheld); }
   /// Without a replica, the agent's own instances of a service are better than no answer.

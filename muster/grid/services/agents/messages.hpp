@@ -115,6 +115,11 @@ struct census {
   friend bool operator==(const census&, const census&) = default;
 };
 
+/// What the replica knows of itself, and the agent's node may not. Needs `version_with_standing`.
+struct standing {
+  bool is_outdated{false};  ///< see `replication::replica::is_outdated`
+};
+
 struct attendance {
   /// The exclusive or of a hash of each agent that the replica hears. So the difference between two replicas stays the
   /// same when other agents come or go.
@@ -214,7 +219,7 @@ struct http_answer {
 };
 
 using to_agent = std::variant<rejection, census, grid_facts, outline_update, topic_update, sync_mark, http_answer,
-                              attendance, roll, stamped_update, testimony>;
+                              attendance, roll, stamped_update, testimony, standing>;
 
 // --- From an agent to its next process ---
 

@@ -61,8 +61,7 @@ void source_choice::handle_closed(link_id link, instant now) {
 }
 
 bool source_choice::can_serve(const replica& one, instant now) const {
-  const bool is_doubted = one.is_own && one.counted.agents_heard <= 1 && now < lone_doubt_ends_at_;
-  return one.is_readable && one.counted.knows_services && !is_doubted && now >= one.trusted_from && !one.is_silent;
+  return one.is_readable && one.counted.knows_services && now >= one.trusted_from && !one.is_silent;
 }
 
 bool source_choice::advance(instant now) {
@@ -78,12 +77,17 @@ bool source_choice::advance(instant now) {
     source_ = best->first;
     source_is_new_until_ = now + new_source_time;
     has_had_source_ = true;
-    lone_doubt_ends_at_ = {};
     switch_at_ = instant_never;
   }
   is_source_heard_ = has_choice;
   MUSTER_INVARIANT(!is_source_heard_ || source_, "an agent that has a choice has a source");
-  next_change_at_ = now < lone_doubt_ends_at_ ? lone_doubt_ends_at_ : instant_never;
+  // After a cut, the other machines return one by one.
+  const bool is_own_in_company = is_source_own() && replicas_.at(*source_).counted.agents_heard > 1;
+  if (is_own_in_company && is_source_doubted()) {
+    lone_doubt_ends_at_ = std::min(lone_doubt_ends_at_, switches ? now : now + probation_max);
+  }
+  if (now >= lone_doubt_ends_at_ || (source_ && !is_source_own())) lone_doubt_ends_at_ = instant_never;
+  next_change_at_ = lone_doubt_ends_at_;
   for (const auto& [link, one] : replicas_) {
     if (now < one.trusted_from) next_change_at_ = std::min(next_change_at_, one.trusted_from);
   }

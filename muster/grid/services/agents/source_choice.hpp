@@ -19,17 +19,18 @@ class source_choice {
   source_choice(std::string own_name, std::uint64_t seed, instant now)
       : own_name_{std::move(own_name)}, seed_{seed}, last_contact_{now} {}
 
-  /// The agent was cut off when its previous process ended. Its own replica has forgotten that, so it is no source
-  /// until it hears another machine, or until `end`.
+  /// The agent's own replica has just started, so it cannot tell whether it is cut off. It counts as cut off until it
+  /// hears another machine, or until `end`.
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
   /// `can_testify` means that it knows `version_with_witnesses`.
   void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
   // The agent's node judges which replicas are heard and believed.
   void handle_silent(link_id link, instant now);
   void handle_responsive(link_id link, instant now);
-  void handle_outdated(link_id link, bool is_outdated) { replicas_.at(link).is_outdated = is_outdated; }
+  void handle_outdated(link_id link, bool is_outdated) { replicas_.at(link).lacks_changes = is_outdated; }
 
   void handle_census(link_id link, const census& counted, instant now);
+  void handle_standing(link_id link, const standing& told) { replicas_.at(link).told = told; }
   void handle_attendance(link_id link, const attendance& present) { replicas_.at(link).present = present; }
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
   void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
@@ -52,8 +53,12 @@ class source_choice {
   /// As of the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
-  [[nodiscard]] bool is_source_cut_off() const { return source_ && replicas_.at(*source_).present.is_cut_off; }
-  [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated; }
+  [[nodiscard]] bool is_source_cut_off() const {
+    return is_source_doubted() || (source_ && replicas_.at(*source_).present.is_cut_off);
+  }
+  /// See `doubt_lone_replica`.
+  [[nodiscard]] bool is_source_doubted() const { return source_ && lone_doubt_ends_at_ != instant_never; }
+  [[nodiscard]] bool is_source_outdated() const { return source_ && replicas_.at(*source_).is_outdated(); }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
   [[nodiscard]] std::string_view source_name() const {
     return source_ ? std::string_view{replicas_.at(*source_).name} : "";
@@ -68,15 +73,17 @@ class source_choice {
     std::uint64_t lot{0};
     bool can_testify{false};
     bool is_silent{false};
-    bool is_outdated{false};
+    bool lacks_changes{false};  ///< that the node has seen
+    standing told{};
     census counted{};
     attendance present{};
     bool is_readable{true};
     instant returned_at{};
     instant trusted_from{};  ///< the end of its probation
 
+    [[nodiscard]] bool is_outdated() const { return lacks_changes || told.is_outdated; }
     [[nodiscard]] auto merit() const {
-      return std::tuple{!is_outdated, counted.agents_heard, counted.knows_master, is_own};
+      return std::tuple{!is_outdated(), counted.agents_heard, counted.knows_master, is_own};
     }
   };
 
@@ -90,7 +97,7 @@ class source_choice {
   bool is_source_heard_{false};
   bool has_had_source_{false};
   instant next_change_at_{instant_never};  ///< when a replica may begin or cease to serve
-  instant lone_doubt_ends_at_{};
+  instant lone_doubt_ends_at_{instant_never};
   instant source_is_new_until_{};
   instant may_return_until_{};  ///< the replica whose session has closed last
   instant last_contact_;

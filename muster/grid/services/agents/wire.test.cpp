@@ -139,6 +139,8 @@ std::map<std::string, to_agent> golden_from_witness() {
           {"testimony", testimony{{"m", hearing::absent}, {.is_whole = true}}}};
 }
 
+std::map<std::string, to_agent> golden_standing() { return {{"standing", standing{.is_outdated = true}}}; }
+
 /// Most messages have no `==`. But no two have the same bytes, so a decoded one is right if it encodes to them again.
 template <typename Message>
 void expect_golden_bytes(const std::string& file_name, const std::map<std::string, Message>& messages,
@@ -177,6 +179,10 @@ TEST(agent_wire, the_messages_of_witnesses_have_the_bytes_of_version_2) {
   expect_golden_bytes<to_agent>("agents-2", golden_from_witness(), encode, decode_to_agent);
 }
 
+TEST(agent_wire, a_standing_has_the_bytes_of_version_8_of_the_session) {
+  expect_golden_bytes<to_agent>("nodes-8", golden_standing(), encode, decode_to_agent);
+}
+
 TEST(agent_wire, the_hash_of_a_name_in_an_attendance_is_the_same_in_every_release) {
   EXPECT_EQ(hash_of_name("node-1"), 0x7a49fc358300ae44U);
 }
@@ -194,7 +200,8 @@ TEST(agent_wire, stored_knowledge_has_the_bytes_of_format_1) {
 
 TEST(agent_wire, every_kind_of_message_and_every_golden_message_has_a_sample) {
   EXPECT_EQ(count_kinds(golden_from_agent()) + count_kinds(golden_to_witness()), std::variant_size_v<from_agent>);
-  EXPECT_EQ(count_kinds(golden_to_agent()) + count_kinds(golden_from_witness()), std::variant_size_v<to_agent>);
+  EXPECT_EQ(count_kinds(golden_to_agent()) + count_kinds(golden_from_witness()) + count_kinds(golden_standing()),
+            std::variant_size_v<to_agent>);
   EXPECT_EQ(tests::golden("agents-1").size(), golden_from_agent().size() + golden_to_agent().size());
 }
 

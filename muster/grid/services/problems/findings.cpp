@@ -67,10 +67,19 @@ findings examine_replica(const replica_view& replica) {
   const auto add = [&](kind found, std::string_view text) {
     out.push_back({found, fmt::format("replica '{}' {}", replica.name, text)});
   };
-  if (replica.lacks_master) add(kind::no_master, "reaches no master, so nothing can be changed");
+  if (replica.lacks_master) {
+    add(kind::no_master,
+        "reaches no master, so nothing can be changed; bring it back, or use `muster replicas promote`");
+  }
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
   if (!replica.dispute.empty()) add(kind::data_differs, "has other data: " + replica.dispute);
+  if (!replica.undecided_tail.empty()) {
+    add(kind::changes_set_aside,
+        fmt::format("has set changes aside that the master lacks; on its machine, `muster db diverged {}` shows them, "
+                    "and with --apply or --discard it ends this problem",
+                    replica.undecided_tail));
+  }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing) {
     add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");

@@ -27,6 +27,7 @@ struct replica_view {
   std::string refusal{};            ///< why the master refuses a replica of this name
   std::string dispute{};            ///< see `replication::disputes`
   bool ignores_revocations{false};  ///< the grid has some, and this replica is too old for them
+  std::string undecided_tail{};     ///< see `replica_endpoints::undecided_tail`
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);

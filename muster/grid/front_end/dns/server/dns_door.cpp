@@ -54,7 +54,7 @@ std::optional<bytes> dns_door::answer(responder& zone, const question& asked,
   auto reply = zone.answer(asked.query, asked.sender, asked.over, view ? view->get() : nullptr);
   if (!view || !is_negative(reply)) return reply;
   auto wanted = lookups_in(**view).asleep;
-  if (wanted.empty()) return reply;
+  if (wanted.empty()) return backend_.is_outdated() ? server_failure(asked.query) : std::move(reply);
   asleep.merge(wanted);
   return std::nullopt;
 }

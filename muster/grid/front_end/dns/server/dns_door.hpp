@@ -23,6 +23,8 @@ class dns_door {
     /// Returns a view that has these names. It is null if there will soon be one, and an error if there will not.
     std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
     std::function<void(const services::wake_request&)> start_service;
+    /// While this is true, a name without an answer is a failure, so that the resolver asks another server.
+    std::function<bool()> is_outdated{[] { return false; }};
   };
 
   dns_door(const config::service_settings& settings, ports backend);

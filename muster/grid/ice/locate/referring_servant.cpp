@@ -1,0 +1,134 @@
+#include "muster/grid/ice/locate/referring_servant.hpp"
+
+#include <functional>
+#include <utility>
+
+#include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/ice/locate/encoded_proxies.hpp"
+#include "muster/ice/base/proxies.hpp"
+
+namespace muster::ice {
+namespace {
+
+// Entries of a request's context.
+constexpr auto referred_mark = "Muster.Referred";  ///< another replica has passed it on, so it goes no further
+constexpr auto own_copy_mark = "Muster.OwnCopy";   ///< this replica asks itself
+
+/// A server may take longer to start. The client's retry then finds it.
+constexpr int referral_timeout_ms = 5000;
+/// An encapsulation with a null proxy or an empty sequence has no more.
+constexpr std::size_t empty_reply_bytes_max = 8;
+
+/// One lookup at an outdated replica.
+class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
+ public:
+  /// `may_deny` is for the registry's own objects, which only tell what runs now.
+  referred_lookup(IceInternal::Incoming& incoming, Ice::Current current, byte_view params, bool may_deny)
+      : current_{std::move(current)},
+        params_{params.begin(), params.end()},
+        may_deny_{may_deny},
+        pending_{IceInternal::IncomingAsync::create(incoming)} {}
+
+  void ask_other(const Ice::ObjectPrx& replica) {
+    const auto target = replica.ice_identity({current_.id.name == "Query" ? "Query" : "Locator", current_.id.category})
+                            ->ice_connectionId("muster-referral")
+                            ->ice_preferSecure(true)
+                            ->ice_invocationTimeout(referral_timeout_ms);
+    const auto self = shared_from_this();
+    invoke([&] { return target; }, referred_mark, [self](bool is_ok, byte_range body) { self->answer(is_ok, body); },
+           [self](const std::exception_ptr&) { self->ask_own_copy(); });
+  }
+
+  void ask_own_copy() {
+    const auto self = shared_from_this();
+    const auto on_answer = [self](bool is_ok, byte_range body) {
+      const bool is_found = is_ok && to_view(body).size() > empty_reply_bytes_max;
+      is_found || self->may_deny_ ? self->answer(is_ok, body) : self->send_client_on();
+    };
+    invoke([this] { return current_.adapter->createDirectProxy(current_.id); }, own_copy_mark, on_answer,
+           [self](const std::exception_ptr& failure) { self->pending_->completed(failure); });
+  }
+
+ private:
+  using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
+
+  void invoke(const std::function<std::shared_ptr<Ice::ObjectPrx>()>& target, const char* mark,
+              const std::function<void(bool, byte_range)>& on_answer,
+              const std::function<void(std::exception_ptr)>& on_failure) const {
+    auto context = current_.ctx;
+    context[mark] = "1";
+    try {
+      target()->ice_invokeAsync(current_.operation, current_.mode, to_range(params_), on_answer, on_failure,
+                                /*sent=*/nullptr, context);
+    } catch (const Ice::LocalException&) {
+      on_failure(std::current_exception());  // the process is ending
+    }
+  }
+
+  void answer(bool is_ok, byte_range body) {
+    pending_->writeParamEncaps(body.first, static_cast<Ice::Int>(body.second - body.first), is_ok);
+    pending_->completed();
+  }
+
+  void send_client_on() {
+    // Ice sends the reply first. Its retry would use an open connection again.
+    if (current_.con) current_.con->close(Ice::ConnectionClose::Gracefully);
+    fail_dispatch(*pending_, {errc::unavailable,
+                              "this replica is outdated, and cannot tell whether that exists; ask another one"});
+  }
+
+  const Ice::Current current_;
+  const bytes params_;
+  const bool may_deny_;
+  const std::shared_ptr<IceInternal::IncomingAsync> pending_;
+};
+
+class referring_servant final : public Ice::Object {
+ public:
+  referring_servant(std::shared_ptr<Ice::Object> servant, registry::service& service, std::string replica_name)
+      : servant_{std::move(servant)}, service_{service}, own_suffix_{"-" + std::move(replica_name)} {}
+
+  bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
+    const auto state = service_.current();
+    if (!state->is_outdated || !is_lookup(current)) return servant_->_iceDispatch(incoming, current);
+    // The first call marks the start of the parameters, and the second returns there.
+    incoming.startOver();
+    const Ice::Byte* first = nullptr;
+    Ice::Int size = 0;
+    incoming.readParamEncaps(first, size);
+    const byte_view params{first, static_cast<std::size_t>(size)};
+    const auto wanted = current.operation == "findObjectById" ? unwrap(locator::read_identity(params)).params
+                                                              : catalog::identity_view{};
+    const bool is_built_in = state->view.builtins->is_reserved(wanted);
+    if (is_built_in && (wanted.name == "MusterReplica" || wanted.name.ends_with(own_suffix_))) {
+      incoming.startOver();
+      return servant_->_iceDispatch(incoming, current);
+    }
+    const bool may_refer = !state->better_replica.is_null() && !current.ctx.contains(referred_mark);
+    const auto better =
+        may_refer ? to_proxy(current.adapter->getCommunicator(), state->better_replica.content()).value_or(nullptr)
+                  : nullptr;
+    const auto lookup = std::make_shared<referred_lookup>(incoming, current, params, is_built_in);
+    better ? lookup->ask_other(*better) : lookup->ask_own_copy();
+    return false;
+  }
+
+ private:
+  static bool is_lookup(const Ice::Current& current) {
+    return (current.operation.starts_with("find") || current.operation == "getRegistry") &&
+           !current.ctx.contains(own_copy_mark);
+  }
+
+  const std::shared_ptr<Ice::Object> servant_;
+  registry::service& service_;
+  const std::string own_suffix_;
+};
+
+}  // namespace
+
+std::shared_ptr<Ice::Object> with_referrals(std::shared_ptr<Ice::Object> servant, registry::service& service,
+                                            std::string replica_name) {
+  return std::make_shared<referring_servant>(std::move(servant), service, std::move(replica_name));
+}
+
+}  // namespace muster::ice

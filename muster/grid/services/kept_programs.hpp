@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/deployment/grid_state.hpp"
+
+namespace muster::services {
+
+/// Lets clients find the running servers that nodes keep although the database lacks their deployment
+/// (`missing_changes::kept_servers`). It adds them to copies of the catalog and of the nodes' state, which are never
+/// stored. They get only the names that are free, or that their own application has. Sans-IO, and owned by one strand.
+class kept_programs {
+ public:
+  /// Each change of the database or of a server costs time for all of them.
+  static constexpr std::size_t servers_max = 1000;
+
+  /// The category `instance_name` is reserved for the registry's own objects.
+  explicit kept_programs(std::string instance_name) : instance_name_{std::move(instance_name)} {}
+
+  /// Returns false, and changes nothing, if no node keeps a server.
+  bool add_to(catalog::state& stored, deployment::grid_state& grid);
+
+  /// Whether `add_to` has made this entry.
+  [[nodiscard]] static bool is_kept(const descriptor::server_entry& server) noexcept;
+
+ private:
+  struct program {
+    std::string id;
+    std::string node;
+    node_protocol::server_names names;
+  };
+
+  void follow_nodes(const deployment::grid_state& grid);
+  void follow_applications(const catalog::state& stored);
+  /// `stored` has the database and the programs before this one.
+  void add_program(const program& kept, catalog::state& stored, deployment::grid_state& grid);
+  [[nodiscard]] bool take_name(const std::string& name, const std::string& application);
+
+  std::string instance_name_;
+  decltype(deployment::grid_state::missing_changes) told_;
+  std::map<std::pair<std::string, std::string>, program> programs_;  ///< by node and id
+  catalog::application_map applications_;
+  /// By each name of a service, group or adapter, in lower case: the applications that have it.
+  std::map<std::string, std::set<std::string>> owners_;
+  bool are_owners_current_{false};
+};
+
+}  // namespace muster::services

@@ -1,0 +1,72 @@
+#include "sim/grid/decisions.hpp"
+
+#include <algorithm>
+
+#include "muster/grid/node/protocol/histories.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
+
+namespace muster::sim::grid {
+namespace {
+
+replication::history history_of_replica(const machine& server) {
+  const auto meta = meta_of(server.disk.database);
+  return meta.lost ? meta.lost->history : meta.history;
+}
+
+replication::history history_of_node(const machine& one) {
+  const auto known = node_protocol::decode_known_grid(one.disk.node.grid.value_or(bytes{}));
+  if (!known) return {};
+  auto out = to_history(known->database, known->history);
+  out.database = known->database;
+  return out;
+}
+
+bool is_of_other_master(const replication::history& other, const replication::history& master) {
+  const auto term = other.terms.current();
+  return other.has_database() && (other.database != master.database ||
+                                  (term != master.terms.current() && term.number >= master.terms.current().number));
+}
+
+}  // namespace
+
+const machine* find_latest_master(const site& grid) {
+  const auto was_master = [](const machine* server) {
+    const auto meta = meta_of(server->disk.database);
+    return meta.last_role == replication::role::master && !meta.lost && !server->is_retired;
+  };
+  const auto* latest = std::ranges::max(grid.servers(), {}, [&](const machine* server) {
+    return std::pair{history_of_replica(*server).terms.current().number, was_master(server)};
+  });
+  return was_master(latest) ? latest : nullptr;
+}
+
+std::string find_conflict(const site& grid, const ledger& history, const machine& master) {
+  const auto latest = history_of_replica(master);
+  const auto term = latest.terms.current();
+  if (term.is_begun_by_copy()) return "the master runs on a copy";
+  for (const auto& served : history.served_terms) {
+    if (served != term && served.number >= term.number) return "a later or independent master has left no data";
+  }
+  for (const auto* one : grid.agents()) {
+    if (one->is_retired) continue;
+    const auto own = history_of_replica(*one);
+    const bool is_copy = own.has_database() && one->disk.database.provenance != provenance::grid;
+    if (is_copy) return one->name() + " runs on a copy, or on a new database";
+    if (is_of_other_master(own, latest) || is_of_other_master(history_of_node(*one), latest)) {
+      return one->name() + " knows an independent master";
+    }
+    if (own.has_database() && own.replicated > fork_point(own, latest)) {
+      return one->name() + " has replicated changes that the master lacks";
+    }
+    const auto& log = one->disk.database.content.log;
+    if (own.has_database() && own.last > fork_point(own, latest) && !log.contains(next(fork_point(own, latest)))) {
+      return one->name() + " cannot save all its changes";
+    }
+    if (std::ranges::count(grid.servers(), one->replica_name, &machine::replica_name) > 1) {
+      return "two replicas are named " + one->replica_name;
+    }
+  }
+  return {};
+}
+
+}  // namespace muster::sim::grid
