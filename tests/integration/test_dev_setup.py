@@ -68,6 +68,10 @@ class SetupTest(unittest.TestCase):
                               ["libboost1.81-dev.txt", "libboost-json1.81-dev.txt"])
         self.assertEqual(self.shell("./dev setup build").stderr, "All packages are installed for: build\n")
 
+    def test_a_group_whose_comment_names_another_group_is_not_unknown(self):
+        self.write("tools/packages.txt", "[build] # includes [library]\n")
+        self.assertEqual(self.shell("./dev setup build", check=False).returncode, 0)
+
     def test_any_other_conflict_is_named_and_nothing_is_installed(self):
         self.offer("libcurl4-openssl-dev", "Conflicts: libcurl4-gnutls-dev\n")
         result = self.set_up("libcurl4-openssl-dev", installed="libcurl4-gnutls-dev")

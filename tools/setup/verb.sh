@@ -103,7 +103,7 @@ setup() { # setup GROUP...
 
 verb_setup() {
   local known groups=("$@") group
-  known=$(sed -n 's/^\[\(.*\)\].*/\1/p' tools/packages.txt | xargs)
+  known=$(sed -n 's/^\[\([^]]*\)\].*/\1/p' tools/packages.txt | xargs)
   for group in "$@"; do
     [[ " $known " == *" $group "* ]] || usage_error "there is no group \"$group\"; the groups are $known"
   done
