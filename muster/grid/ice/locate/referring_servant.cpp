@@ -30,10 +30,10 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
         pending_{IceInternal::IncomingAsync::create(incoming)} {}
 
   void ask_other(const Ice::ObjectPrx& replica) {
-    const auto target = replica.ice_identity({current_.id.name == "Query" ? "Query" : "Locator", current_.id.category})
-                            ->ice_connectionId("muster-referral")
-                            ->ice_preferSecure(true)
-                            ->ice_invocationTimeout(referral_timeout_ms);
+    auto target = replica.ice_identity({current_.id.name == "Query" ? "Query" : "Locator", current_.id.category})
+                      ->ice_connectionId("muster-referral")
+                      ->ice_preferSecure(true)
+                      ->ice_invocationTimeout(referral_timeout_ms);
     const auto self = shared_from_this();
     invoke([&] { return target; }, referred_mark, [self](bool is_ok, byte_range body) { self->answer(is_ok, body); },
            [self](const std::exception_ptr&) { self->ask_own_copy(); });
