@@ -121,6 +121,21 @@ TEST_F(an_old_master, with_its_successors_name_sends_clients_on_while_that_runs_
   EXPECT_TRUE(old().is_outdated() && !old().better_replica());
 }
 
+TEST_F(an_old_master, sends_no_clients_to_a_rival_that_will_step_down_too) {
+  crash("a");
+  cut("b", "c");
+  boot("c", "Master");
+  restart_b_as_master();
+  describe announcement;
+  announcement.from.name = "Master";
+  announcement.from.role = role::master;
+  announcement.from.phase = phase::serving;
+  announcement.from.history = at("c").replica->history();
+  at("b").replica->handle_message(peer_id{99}, announcement, now());
+  EXPECT_TRUE(is("b", phase::stepped_down));
+  EXPECT_FALSE(at("b").replica->better_replica());
+}
+
 TEST_F(an_old_master, that_cannot_save_all_its_changes_keeps_them_and_is_its_successors_problem) {
   cut_off();
   for (const auto* key : {"w=", "x=", "y=", "z="}) change("a", key + std::string(600, '.'));
