@@ -26,7 +26,7 @@ TEST(simulated_grid, reports_the_promise_that_each_sabotage_breaks) {
   EXPECT_TRUE(is_found(sabotage::node_forgets_grid, "stops the healthy program"));
   EXPECT_TRUE(is_found(sabotage::node_loses_plans, "does not run its program"));
   EXPECT_TRUE(is_found(sabotage::forces_copies, "stops the healthy program"));
-  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk"));
+  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk", /*first=*/700));
   EXPECT_TRUE(is_found(sabotage::ignores_disks, "says that it is writable", /*first=*/700));
   EXPECT_TRUE(is_found(sabotage::stops_on_failure, "stops the healthy program"));
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "accepts the revoked certificate"));
