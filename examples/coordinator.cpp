@@ -64,7 +64,7 @@ class client : public muster::actor_of<tick> {
 }  // namespace
 
 int main(int argc, char** argv) {
-  muster::node node{argc, argv, {.keep_majority = true}};
+  muster::node node{argc, argv, {.keep_majority = true, .holds_readiness = true}};
   // With `members_min`, the coordinator starts only after two nodes have met. Otherwise a new node that cannot reach
   // the others would run a second coordinator.
   const muster::cluster::singleton tickets{

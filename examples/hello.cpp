@@ -20,7 +20,7 @@ const muster::cluster_key<hello> hello_key{"hello"};
 }  // namespace
 
 int main(int argc, char** argv) {
-  muster::node node{argc, argv};
+  muster::node node{argc, argv, {.holds_readiness = true}};
   if (node.arguments() == std::vector<std::string>{"ask"}) {
     // The ask waits until this node has joined, and has found a greeter.
     const auto answer = node.service(hello_key).ask(hello{node.name()}, std::chrono::seconds{60}).get();

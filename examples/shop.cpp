@@ -23,7 +23,7 @@ const muster::cluster_key<sale> tills{"tills"};
 }  // namespace
 
 int main(int argc, char** argv) {
-  muster::node node{argc, argv};
+  muster::node node{argc, argv, {.holds_readiness = true}};
   muster::client::registration listed;
   if (!node.arguments().empty()) {
     listed = muster::client::agent{}.offer({.name = node.arguments().front(), .port = node.port()});

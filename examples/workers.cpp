@@ -76,7 +76,7 @@ class boss : public muster::actor_of<muster::listing<job>> {
 }  // namespace
 
 int main(int argc, char** argv) {
-  muster::node node{argc, argv};
+  muster::node node{argc, argv, {.holds_readiness = true}};
   if (const auto& words = node.arguments(); words.size() == 3) {
     node.spawn<boss>("boss", &node, std::stoul(words[1]), std::stoll(words[2]));
   } else {

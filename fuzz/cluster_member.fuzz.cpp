@@ -66,7 +66,7 @@ class node_under_test {
     for (int poll_count = 0; poll_count < 3; ++poll_count) {
       const auto effects = core_->poll_ready(now_);
       for (const auto& delivery : effects.deliveries) {
-        core_->handle_undelivered(delivery, cluster::delivery_failure::stopped);
+        core_->actors().handle_undelivered(delivery, cluster::delivery_failure::stopped);
       }
     }
   }

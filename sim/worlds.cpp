@@ -2,6 +2,7 @@
 
 #include "sim/agents/run.hpp"
 #include "sim/allocations/run.hpp"
+#include "sim/callers/run.hpp"
 #include "sim/grid/run.hpp"
 #include "sim/load/run.hpp"
 #include "sim/messages/run.hpp"
@@ -55,6 +56,7 @@ const std::vector<world>& worlds() {
       {"messages", "messages handled", messages::sabotage_names(), &messages::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed},
+      {"callers", "messages handled", callers::sabotage_names(), &callers::run_seed},
       {"load", "requests answered", load::sabotage_names(), &load::run_seed},
       {"services", "requests taken", services::sabotage_names(), &services::run_seed},
       {"agents", "requests answered", agents::sabotage_names(), &agents::run_seed}};

@@ -30,6 +30,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"first-message", "a newcomer's first message, compared with a known peer's", measure_first_message},
       {"large-cluster", "10 and 100 nodes: forming, the spread of a registration, idle load and sockets",
        measure_large_cluster},
+      {"guests", "a guest's whole life, its asks beside a member's, and 1,000 idle guests", measure_guests},
       {"remote-messages", "round trips, asks and a stream of messages between two processes", measure_remote_messages},
       {"local-actors", "spawning, ping-pong and asks within a process, compared with CAF", measure_local_actors},
       {"growth", "the time per open ask, child, watcher and timer, with 20,000 and 200,000", measure_growth},

@@ -22,6 +22,8 @@ void measure_many_changes(receptionist_context& env);
 void measure_first_message(receptionist_context& env);
 // measure_large_cluster.cpp
 void measure_large_cluster(receptionist_context& env);
+// measure_guests.cpp
+void measure_guests(receptionist_context& env);
 // measure_transport.cpp
 void measure_remote_messages(receptionist_context& env);
 void measure_threads(receptionist_context& env);

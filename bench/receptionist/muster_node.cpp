@@ -33,10 +33,11 @@ class reachable_count {
 };
 
 std::shared_ptr<cluster::node> join(actor_system& system, const muster_node_options& settings) {
-  if (settings.listen.empty()) return nullptr;
+  if (settings.listen.empty() && !settings.is_guest) return nullptr;
   cluster::join_options options;
   options.name = settings.name;
   options.listen = settings.listen;
+  options.guest = settings.is_guest;
   options.seeds = settings.seeds;
   options.keep_majority = settings.keep_majority;
   options.more.membership.majority_delay = muster_node_options::majority_delay;

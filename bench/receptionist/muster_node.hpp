@@ -25,6 +25,7 @@ struct muster_node_options {
   std::vector<std::string> seeds;  ///< endpoints of other nodes
   bool keep_majority{false};
   bool should_spin{false};  ///< whether an idle thread of the actor pool spins for `spin_time` before it sleeps
+  bool is_guest{false};
   /// With `keep_majority`: how long members must be unreachable before the smaller side of a partition leaves.
   static constexpr std::chrono::seconds majority_delay{2};
   static constexpr std::chrono::milliseconds spin_time{1};

@@ -103,6 +103,7 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
     nodes_.emplace_back(fmt::format("{} {}", to_text(contender), name), command, folder / (name + ".log"));
     if (contender == side::pg || others.empty()) others.push_back(address);
   }
+  first_address_ = others.front();
   for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
 }
 

@@ -69,6 +69,7 @@ class peer_group {
 
   [[nodiscard]] peer_process& operator[](std::size_t number) { return nodes_[number]; }
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
+  [[nodiscard]] const std::string& first_address() const noexcept { return first_address_; }
   /// Starts one more Muster node, whose only seed is node a. Does not wait until it has joined.
   [[nodiscard]] peer_process& add_node(receptionist_context& env);
 

@@ -58,7 +58,10 @@ class arbitration {
  private:
   /// The time between reads, and the margin for clocks of different speeds.
   [[nodiscard]] duration interval() const noexcept { return lease_ / 10; }
-  [[nodiscard]] bool can_call() const noexcept { return !sent_at_ && (wants_lease_ || may_be_listed_); }
+  /// Each node reads the roster once, because it is not ready before it knows that its settings work.
+  [[nodiscard]] bool can_call() const noexcept {
+    return !sent_at_ && (wants_lease_ || may_be_listed_ || answered_call_ == 0);
+  }
   /// True for an active entry of a node that this node does not reach.
   [[nodiscard]] bool is_out_of_reach(const roster::entry& entry) const;
   void give_up_entry(instant removable_at);

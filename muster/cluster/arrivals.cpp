@@ -63,9 +63,11 @@ class arrivals::message final : public actor_kernel::undecoded_message {
         content_{reinterpret_cast<const char*>(content.data()), content.size()},
         has_credit_{has_credit} {
     queued_at = arrival;
+    if (to_->link) to_->link->count_unhandled(+1);
   }
 
   ~message() override {
+    if (to_->link) to_->link->count_unhandled(-1);
     if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
     const arrivals& owner = *to_->owner;
     // Without room the ask fails at its timeout.
@@ -82,6 +84,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &to_->type; }
   [[nodiscard]] bool has_credit() const noexcept override { return has_credit_; }
   [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
+  [[nodiscard]] bool is_from_guest() const noexcept override { return to_->link && to_->link->leads_to_guest(); }
   void handle_passed_on() noexcept override { is_used_ = true; }
   void handle_discarded(const actor_kernel::cell&) override {
     if (to_->link && !request) to_->link->report_discarded(heading(), content());

@@ -33,7 +33,12 @@ class mark_signal final : public actor_kernel::envelope {
 bool is_for_node(std::string_view name) {
   // The node's actor reports a refused request before it hears that the request's `reply_to` was dropped.
   return name == link_notice::control || name == link_notice::undelivered || name == path_question::message_name ||
-         name == actor_kernel::unanswered_name;
+         name == actor_kernel::unanswered_name || name == link_notice::guest;
+}
+
+/// A guest stops no actor, and has no say in where actors run.
+bool is_only_for_members(std::string_view name) {
+  return name == link_notice::stop || name.starts_with("muster.placement.");
 }
 
 class batch_delivery {
@@ -125,6 +130,7 @@ class batch_delivery {
 
   [[nodiscard]] std::optional<delivery_failure> deliver_without_turn(const links::message& item) const {
     const std::string_view name = item.to.name;
+    if (link_->leads_to_guest() && is_only_for_members(name)) return delivery_failure::unhandled;
     if (name == link_notice::mark || name == link_notice::credit) {
       const auto progress = links::decode_progress(item.content);
       if (!progress) return delivery_failure::undecodable;

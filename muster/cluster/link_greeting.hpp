@@ -15,6 +15,7 @@ struct link_greeting {
   bool has_records{false};  ///< it reads the records of requests
   /// The settings on which all members must agree for a singleton never to run twice, by the names of their properties.
   std::map<std::string, std::string> settings{};
+  bool is_current{false};  ///< see `peer_release`
 
   friend bool operator==(const link_greeting&, const link_greeting&) = default;
 };

@@ -6,6 +6,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/cluster/frame.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/old_requests.hpp"
 #include "muster/cluster/request_heading.hpp"
@@ -43,20 +44,23 @@ lost_message to_lost_message(const peer_link& lossy, const links::message& item,
 
 // --- members ---
 
-std::shared_ptr<peer_link> link_keeper::make_link(const member& peer) const {
-  const options& settings = core_.settings();
-  const auto link = std::make_shared<peer_link>(peer_link::setup{
-      .self = core_.self(),
-      .peer = peer.node,
-      .address = peer.address,
-      .cluster_key = cluster_key(settings.cluster),
-      .held_bytes_max = settings.waiting_bytes_max,
-      .message_bytes_max = settings.frame_bytes_max,
-      .batch_bytes_max = core_.frame_bytes_max() + record_bytes_max,
-      .timeout = settings.link_timeout,
-      .clock = system_.kernel()->executor(),
-      .codecs = state_.codecs,
-      .wake = [node = node_](std::shared_ptr<peer_link> self) { node.tell(node_input::flush_link{std::move(self)}); }});
+std::shared_ptr<peer_link> make_link(const options& settings, const node_state& state, actor_ref<node_message> keeper,
+                                     const actor_node& self, const member_link& peer) {
+  const auto link = std::make_shared<peer_link>(
+      peer_link::setup{.self = self,
+                       .peer = peer.node,
+                       .address = peer.address,
+                       .cluster_key = cluster_key(settings.cluster),
+                       .held_bytes_max = settings.waiting_bytes_max,
+                       .message_bytes_max = settings.frame_bytes_max,
+                       .batch_bytes_max = incoming_frame_bytes_max(settings) + record_bytes_max,
+                       .timeout = settings.link_timeout,
+                       .clock = state.kernel.lock()->executor(),
+                       .codecs = state.codecs,
+                       .wake = [keeper = std::move(keeper)](std::shared_ptr<peer_link> woken) {
+                         keeper.tell(node_input::flush_link{std::move(woken)});
+                       }});
+  if (is_guest_name(self.name) || link->leads_to_guest()) link->open(/*has_records=*/true);
   if (!settings.has_links) (void)link->fall_back();
   return link;
 }
@@ -71,7 +75,8 @@ void link_keeper::handle_members(const member_snapshot& snapshot) {
     const auto found = previous.find(peer.node.name);
     const bool is_kept = found != previous.end() && found->second->settings().peer == peer.node &&
                          found->second->settings().self == snapshot.self;
-    const auto link = is_kept ? std::move(previous.extract(found).mapped()) : make_link(peer);
+    const auto link = is_kept ? std::move(previous.extract(found).mapped())
+                              : make_link(owner_.settings, state_, node_, owner_.self, {peer.node, peer.address});
     const bool is_reachable = peer.is_reachable && !peer.has_broken_link;
     link->set_reachable(is_reachable);
     if (!is_reachable) unreachable.push_back(link);
@@ -88,7 +93,7 @@ void link_keeper::close(const std::shared_ptr<peer_link>& link) {
   link->close();
   report_losses(*link);
   // After a rejoin, the answers to open asks go to this node's old incarnation.
-  if (link->settings().self != core_.self()) system_.kernel()->handle_unreachable(link->settings().peer);
+  if (link->settings().self != owner_.self) system_.kernel()->handle_unreachable(link->settings().peer);
 }
 
 void link_keeper::end() {
@@ -98,9 +103,10 @@ void link_keeper::end() {
 }
 
 void link_keeper::handle_effects(const ready& effects) {
-  for (const auto& [node, has_links, has_records] : effects.link_decisions) {
+  for (const auto& [node, has_links, has_records, release] : effects.link_decisions) {
     const auto link = state_.link_to(node);
     if (link == nullptr) continue;
+    link->set_release(release);
     has_links ? link->open(has_records) : fall_back(*link);
     (void)flush(link);
   }
@@ -118,9 +124,9 @@ void link_keeper::fall_back(peer_link& link) {
     while (const auto entry = reader.next()) {
       const auto& [to, content, has_credit, record] = entry->item;
       if (to.name == link_notice::stop) {
-        core_.handle_stop(address_at(link.settings().peer, to), static_cast<stop_when>(content.front()));
+        owner_.actors.stop(address_at(link.settings().peer, to), static_cast<stop_when>(content.front()));
       } else if (!to.name.starts_with(link_notice::prefix)) {
-        core_.handle_tell(address_at(link.settings().peer, to), to.name, {content.begin(), content.end()});
+        owner_.actors.tell(address_at(link.settings().peer, to), to.name, {content.begin(), content.end()});
       }
     }
   }
@@ -148,8 +154,8 @@ bool link_keeper::flush(const std::shared_ptr<peer_link>& link) {
 
 void link_keeper::write(const std::shared_ptr<peer_link>& link, const peer_link::effects& effects) {
   const peer_link::setup& settings = link->settings();
-  if (effects.needs_decision) core_.handle_link_wanted(settings.peer, system_.now());
-  core_.handle_link_traffic(effects.traffic, system_.now());
+  if (effects.needs_decision) owner_.actors.offer_link(settings.peer, system_.now());
+  owner_.on_traffic(effects.traffic);
   if (effects.packets.empty()) return;
   bool is_refused = false;
   for (const auto& [frame, header] : effects.packets) {
@@ -172,7 +178,7 @@ void link_keeper::tick() {
     write(link, effects);
     if (effects.has_timed_out) {
       system_.kernel()->write(event{severity::warning, "link_timed_out"}
-                                  .with("node", core_.self().name)
+                                  .with("node", owner_.self.name)
                                   .with("to", link->settings().peer.name)
                                   .with("after", to_duration_text(link->settings().timeout)));
       state_.transport->disconnect(link->settings().address);
@@ -185,7 +191,7 @@ void link_keeper::tick() {
   next_tick_ = ticking_.empty() ? instant_never : now + link_tick_interval;
   // A slow line gets more time for as long as it makes progress.
   if (held_bytes < std::exchange(held_bytes_, held_bytes)) {
-    finish_deadline_ = std::max(finish_deadline_, std::min(now + core_.settings().drain_timeout, finish_limit_));
+    finish_deadline_ = std::max(finish_deadline_, std::min(now + owner_.settings.drain_timeout, finish_limit_));
   }
   if (is_sending && now < finish_deadline_) return;
   for (const auto& on_done : std::exchange(on_finished_, {})) on_done();
@@ -202,7 +208,7 @@ void link_keeper::report_losses(peer_link& link) {
         if (refused == lost.refusals.end() || refused->first > position) continue;
         reason = reason_of(static_cast<delivery_failure>(refused->reason));
       }
-      on_lost_(to_lost_message(link, entry->item, reason));
+      owner_.on_lost(to_lost_message(link, entry->item, reason));
     }
   }
 }
@@ -212,13 +218,13 @@ void link_keeper::report_losses(peer_link& link) {
 void link_keeper::tell(const actor_address& to, std::string_view name, bytes content) {
   const auto link = state_.link_to(to.node);
   if (link && link->send({to.path, to.incarnation.value(), name}, content, {}) == peer_link::outcome::old_peer) {
-    core_.handle_tell(to, name, std::move(content));
+    owner_.actors.tell(to, name, std::move(content));
   }
 }
 
 void link_keeper::finish_sending(std::function<void()> on_done) {
   on_finished_.push_back(std::move(on_done));
-  finish_deadline_ = system_.now() + core_.settings().drain_timeout;
+  finish_deadline_ = system_.now() + owner_.settings.drain_timeout;
   finish_limit_ = system_.kernel()->stop_times().settled_by;
   tick();
 }

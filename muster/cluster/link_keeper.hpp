@@ -7,20 +7,33 @@
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/peer_link.hpp"
+#include "muster/cluster/remote_actors.hpp"
 
 namespace muster::cluster {
+
+/// Makes a link that wakes the actor `keeper`. Any thread may call it.
+[[nodiscard]] std::shared_ptr<peer_link> make_link(const options& settings, const node_state& state,
+                                                   actor_ref<node_message> keeper, const actor_node& self,
+                                                   const member_link& peer);
 
 /// The part of the node's actor that looks after its links. It makes one for each member, writes their packets, keeps
 /// their time, and reports what they have lost. Internal to this folder.
 class link_keeper {
  public:
-  using loss_callback = std::function<void(const lost_message&)>;
+  /// What the links belong to: a member's core, a gateway or a guest.
+  struct owner {
+    const options& settings;
+    const actor_node& self;
+    remote_actors& actors;
+    std::function<void(const lost_message&)> on_lost;
+    std::function<void(const link_traffic&)> on_traffic;
+    std::function<void(const actor_node& peer, byte_view envelope)> on_control;
+  };
 
-  link_keeper(actor_system& system, node_state& state, node_core& core, loss_callback on_lost)
-      : system_{system}, state_{state}, core_{core}, on_lost_{std::move(on_lost)} {}
+  link_keeper(actor_system& system, node_state& state, const owner& served)
+      : system_{system}, state_{state}, owner_{served} {}
 
   /// Call it first, with the node's actor.
   void start(actor_ref<node_message> node) { node_ = std::move(node); }
@@ -29,6 +42,8 @@ class link_keeper {
   /// Carries out `link_decisions` and `link_controls`.
   void handle_effects(const ready& effects);
   void handle_connection_lost(std::string_view address);
+  /// For a link that is no longer in `node_state::links`.
+  void close(const std::shared_ptr<peer_link>& link);
   /// Closes all links.
   void end();
 
@@ -46,15 +61,12 @@ class link_keeper {
   void finish_sending(std::function<void()> on_done);
 
  private:
-  [[nodiscard]] std::shared_ptr<peer_link> make_link(const member& peer) const;
   void write(const std::shared_ptr<peer_link>& link, const peer_link::effects& effects);
-  void close(const std::shared_ptr<peer_link>& link);
   void fall_back(peer_link& link);
 
   actor_system& system_;
   node_state& state_;
-  node_core& core_;
-  const loss_callback on_lost_;
+  const owner& owner_;
   actor_ref<node_message> node_;
   std::vector<std::shared_ptr<peer_link>> ticking_;
   instant next_tick_{instant_never};

@@ -30,6 +30,8 @@ inline constexpr std::string_view credit = "muster.link.credit";
 /// A `late_failure`, with the path and incarnation of the failed message.
 inline constexpr std::string_view undelivered = "muster.link.undelivered";
 
+/// What a guest asks its gateway, and the answers (guests/wire.hpp).
+inline constexpr std::string_view guest = "muster.link.guest";
 /// A message name and its shape (shape.hpp), as two strings. It precedes the first such message.
 inline constexpr std::string_view shape = "muster.link.shape";
 inline constexpr std::string_view shape_path = "/system/cluster/shapes";

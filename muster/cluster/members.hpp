@@ -33,7 +33,14 @@ struct member {
 /// A node is `joining`, `joined`, `leaving` or `ended`. An ended node has left the cluster or was forced to leave.
 using phase = membership::phase;
 
-/// A snapshot of all members including this node, sorted by name. Immutable and shared.
+/// What an empty listing means on a node.
+enum class view_state : std::uint8_t {
+  gathering,  ///< the node does not have the registrations of all reachable members yet
+  complete,
+  cut_off,  ///< the node has ended, or has no majority
+};
+
+/// A snapshot of all members including this node, unless that is a guest, sorted by name. Immutable and shared.
 struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
@@ -43,6 +50,10 @@ struct member_snapshot {
   bool serves{true};
   std::vector<member> members;
   bool will_rejoin{false};  ///< the node was forced to leave, and comes back by itself; see `options::rejoin`
+  view_state view{view_state::complete};
+  // Only on a guest:
+  std::string gateway{};         ///< the member from which it has this snapshot
+  std::string why_no_gateway{};  ///< set while its seeds refuse it or are silent
 
   [[nodiscard]] const member* find(const actor_node& node) const noexcept;
 };

@@ -9,6 +9,8 @@
 #include "muster/actor/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/guests/gateway.hpp"
+#include "muster/cluster/guests/guest_actor.hpp"
 #include "muster/cluster/node_actor.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_state.hpp"
@@ -29,6 +31,23 @@ void node::set_state(std::shared_ptr<node_state> state) {
 }
 
 actor_node node::self() const { return members()->self; }
+
+bool node::is_guest() const { return state()->gateway == nullptr; }
+
+void node::follow(const gossip::shared_text& key) const {
+  (void)state()->tell(node_input::about_guests{guests::key_wanted{std::string{key.view()}}});
+}
+
+std::future<std::vector<key_count>> node::keys(std::string prefix) const {
+  const auto answer = std::make_shared<std::promise<std::vector<key_count>>>();
+  auto future = answer->get_future();
+  if (is_guest()) {
+    (void)state()->tell(node_input::about_guests{guests::keys_wanted{std::move(prefix), answer}});
+  } else {
+    inspect([answer, prefix](const node_core& core) { answer->set_value(core.keys(prefix)); });
+  }
+  return future;
+}
 
 const std::string& node::address() const noexcept { return state()->address; }
 
@@ -56,8 +75,15 @@ std::string_view node::why_not_ready() const {
   const auto snapshot = members();
   if (snapshot->phase == phase::joining) return "it has not joined its cluster yet";
   if (snapshot->phase != phase::joined) return "it has had to leave its cluster";
-  return snapshot->serves ? "" : "it does not reach a majority of the members";
+  if (!snapshot->serves) return "it does not reach a majority of the members";
+  // A guest that has lost the cluster stays ready, because all other guests have probably lost it too.
+  if (snapshot->view == view_state::gathering && !is_guest()) return readiness::phrase_of(readiness::need::listings);
+  return current->readiness->obstacle();
 }
+
+void node::set_ready() const { readiness().meet(readiness::need::program); }
+
+readiness& node::readiness() const { return *state()->readiness; }
 
 void node::leave(std::function<void()> when_left) const {
   state()->was_asked_to_leave = true;
@@ -140,8 +166,6 @@ result<void> node::set_gossip_interval(duration interval) const {
 
 namespace {
 
-constexpr std::string_view node_actor_name = "cluster/node";
-
 /// If the system has a node that has ended, waits for the node's actor to stop and returns the node's state.
 /// Otherwise returns null.
 std::shared_ptr<node_state> await_ended_node(const actor_system& system) {
@@ -170,6 +194,10 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   if (auto valid = validate(options); !valid) return fail(std::move(valid).error());
 
   const std::shared_ptr<node_state> ended_node = await_ended_node(system);
+  if (ended_node && (options.guest || ended_node->gateway == nullptr)) {
+    return fail(errc::invalid_argument, "a guest needs an actor system of its own, but '{}' has joined before",
+                system.name());
+  }
   if (ended_node && options.name != system.node().name) {
     return fail(errc::invalid_argument, "the node of '{}' was called '{}' and cannot join again as '{}'", system.name(),
                 system.node().name, options.name);
@@ -180,14 +208,13 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   auto state = std::make_shared<node_state>();
   auto incoming = arrivals::make(system, state, dependencies.codecs);
   if (!incoming) return fail(std::move(incoming).error());
-  state->kernel = system.kernel();
-  state->codecs = dependencies.codecs;
+  state->readiness = ended_node ? ended_node->readiness : std::make_shared<readiness>();
+  if (!is_rejoin && options.holds_readiness) state->readiness->await(readiness::need::program);
+  if (!ended_node && dependencies.arbiter && !options.guest) state->readiness->await(readiness::need::arbiter);
+  state->configure(system, options, dependencies.codecs);
+  if (options.guest) return guests::start_guest(system, std::move(options), dependencies, state, *incoming);
   state->shared_transport = state->transport = dependencies.over;
-  state->frame_bytes_max = options.frame_bytes_max;
-  state->waiting_bytes_max = options.waiting_bytes_max;
-  state->arrived_bytes_max = options.arrived_bytes_max;
-  state->gossip_interval_max = std::max(gossip::options{}.gossip_interval, options.membership.removed_horizon / 12);
-  state->urgent_frame_bytes_max = options.membership.message_bytes_max + frame_overhead_bytes_max;
+  state->gateway = std::make_shared<guests::gateway>(system, options, state);
   auto address = dependencies.over->start(std::make_shared<frame_receiver>(state, *incoming));
   if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
@@ -203,7 +230,6 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   parts.arbiter = dependencies.arbiter;
   if (parts.arbiter) parts.arbitration = std::make_unique<arbitration>(options.arbiter_lease, *parts.random);
   state->gossip_options = parts.core->gossip_options();
-  state->gossip_interval.store(state->gossip_options.gossip_interval.count(), std::memory_order_relaxed);
   // Tell the actor system its node's name and incarnation before the node actor first runs.
   const auto members = parts.core->members();
   const actor_node previous_identity = system.node();

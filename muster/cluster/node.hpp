@@ -15,12 +15,14 @@
 #include "muster/base/result.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/options.hpp"
+#include "muster/cluster/registrations.hpp"
 #include "muster/cluster/transport.hpp"
 
 namespace muster::cluster {
 
 class inbound_codecs;
 class node_core;
+class readiness;
 class registrations;
 struct attachment;
 struct node_state;
@@ -38,7 +40,9 @@ class node {
   [[nodiscard]] actor_node self() const;
   /// Whether both handles refer to the same node.
   [[nodiscard]] bool is_same(const node& other) const { return state() == other.state(); }
-  /// The address at which other nodes reach this one.
+  /// See `options::guest`.
+  [[nodiscard]] bool is_guest() const;
+  /// The address at which other nodes reach this one. A guest has none.
   [[nodiscard]] const std::string& address() const noexcept;
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   /// Sends `subscriber` the current members and then each change, until it stops or is unsubscribed.
@@ -49,8 +53,17 @@ class node {
   /// stops. `metrics` calls `figures`, unless that is empty.
   void add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures = {}) const;
 
-  /// Empty if the node has joined and serves, and has not begun to leave. Otherwise a phrase such as "it is leaving".
+  /// Empty if the node can work: it has joined and serves, has the registrations, has reached its arbiter once, and has
+  /// not begun to leave. Otherwise a phrase such as "it is leaving".
   [[nodiscard]] std::string_view why_not_ready() const;
+  /// Ends the wait of the option `holds_readiness`.
+  void set_ready() const;
+  /// Internal.
+  [[nodiscard]] cluster::readiness& readiness() const;
+  /// Internal: makes a guest learn the registrations under this key.
+  void follow(const gossip::shared_text& key) const;
+  /// Internal: the keys that begin with `prefix`, in no order. The promise is broken if the node ends first.
+  [[nodiscard]] std::future<std::vector<key_count>> keys(std::string prefix) const;
   /// This node's figures in Prometheus' text format (docs/reference/actor-metrics.md). It waits for no actor.
   [[nodiscard]] std::string metrics() const;
 
@@ -64,7 +77,7 @@ class node {
   /// not block. The future holds any exception from the function (which is also logged), or a `refused` exception if
   /// the node has ended. You may ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
-  /// Like `post`, with read access to the node's whole state.
+  /// Like `post`, with read access to the node's whole state. A guest has none, so its future fails.
   std::future<void> inspect(std::function<void(const node_core&)> callback) const;
   /// The gossip options, which include the limits on registrations.
   [[nodiscard]] const gossip::options& bounds() const noexcept;

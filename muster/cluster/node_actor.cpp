@@ -11,8 +11,8 @@
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/settling.hpp"
+#include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/identity.hpp"
-#include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/lost_messages.hpp"
 #include "muster/cluster/path_messages.hpp"
 
@@ -30,7 +30,6 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
                        std::shared_ptr<const arrivals> incoming, node_parts parts)
     : system_{system.get()},
       state_{std::move(state)},
-      arrivals_{std::move(incoming)},
       random_{std::move(parts.random)},
       core_{std::move(parts.core)},
       arbiter_{std::move(parts.arbiter)},
@@ -38,11 +37,17 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
                     [shared_state = state_](const std::string& path) {
                       (void)shared_state->tell(node_input::lease_requested{path});
                     }},
-      paths_{system_.kernel(),
-             [shared_state = state_](const std::string& path) {
-               (void)shared_state->tell(node_input::recheck_path{path});
-             }},
-      links_{system_, *state_, *core_, [this](const lost_message& message) { report_lost(message); }},
+      exchange_{
+          system_,
+          state_,
+          std::move(incoming),
+          {.settings = core_->settings(),
+           .self = core_->self(),
+           .actors = core_->actors(),
+           .on_lost = [this](const lost_message& message) { report_lost(message); },
+           .on_traffic = [this](const link_traffic& traffic) { core_->handle_link_traffic(traffic, system_.now()); },
+           .on_control = [this](const actor_node& peer,
+                                byte_view envelope) { core_->handle_link_control(peer, envelope, system_.now()); }}},
       inherited_{std::move(parts.listeners)} {}
 
 template <typename Function>
@@ -65,7 +70,7 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
 }
 
 void node_actor::on_start(context& self) {
-  links_.start(self.self());
+  exchange_.links().start(self.self());
   poll_core(self);
 }
 
@@ -94,7 +99,7 @@ void node_actor::receive(context& self, node_message message) {
 void node_actor::on_stop(context& self) {
   tenant_group_.end();
   finish_drain(self);
-  links_.tick();
+  exchange_.links().tick();
   if (state_->is_shutting_down) {
     // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
     core_->handle_leave(self.now());
@@ -104,7 +109,7 @@ void node_actor::on_stop(context& self) {
   }
   apply_effects(self, core_->poll_ready(self.now()));
   state_->actor.with([](auto& ref) { ref = {}; });
-  links_.end();
+  exchange_.links().end();
   std::ranges::move(new_observers_, std::back_inserter(observers_));
   // Keep all listeners for the next join, including those in `inherited_` that this node has not adopted yet.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
@@ -136,7 +141,7 @@ void node_actor::handle(context& self, const node_input::connection_accepted& in
 }
 
 void node_actor::handle(context& self, const node_input::connection_failed& input) {
-  links_.handle_connection_lost(input.address);
+  exchange_.links().handle_connection_lost(input.address);
   if (input.was_refused) {
     core_->handle_connection_refused(input.address, self.now());
   } else {
@@ -162,67 +167,45 @@ void node_actor::handle(context&, node_input::frame_lost& input) {
   core_->handle_frame_lost(input.address, *input.frame);
 }
 
-void node_actor::handle(context& self, const node_input::flush_link& input) {
-  if (links_.flush(input.link)) self.call_when_drained();
-}
-
-void node_actor::handle(context&, const node_input::link_losses& input) { links_.report_losses(*input.link); }
-
 void node_actor::handle(context& self, node_input::link_message& input) {
   unpolled_bytes_ += input.message.content.size() + bytes_per_message;
-  links_.report_losses(*input.link);
-  const delivery arrived{input.link->settings().peer, std::move(input.message)};
-  const auto& [to, name, content] = arrived.message;
-  if (name == link_notice::control) return core_->handle_link_control(arrived.from, content, self.now());
-  if (name == link_notice::undelivered) {
-    if (auto failure = link_notice::decode_late_failure(content)) {
-      report_lost({{arrived.from, to.path, actor_incarnation{to.incarnation}},
-                   reason_of(failure->reason),
-                   std::move(failure->name),
-                   std::move(failure->asks),
-                   failure->is_reported});
-    }
-  } else if (const auto failure = deliver(arrived)) {
-    input.link->report_late_failure({to.path, to.incarnation, name},
-                                    input.link->asks_of_peer(content, /*request=*/nullptr), *failure);
+  exchange_.handle(self, input);
+}
+
+void node_actor::handle(context& self, node_input::about_guests& input) {
+  if (const auto* const wanted = std::get_if<guests::release_wanted>(&input.content)) {
+    core_->actors().offer_link(wanted->member, self.now());
   }
 }
 
 void node_actor::handle(context&, node_input::finish_sending& input) {
-  links_.finish_sending(std::move(input.on_done));
+  exchange_.links().finish_sending(
+      [gateway = state_->gateway, on_done = std::move(input.on_done)] { gateway->finish_sending(on_done); });
 }
 
 void node_actor::handle(context&, node_input::remote_tell& input) {
   unpolled_bytes_ += input.content.size() + bytes_per_message;
   unsent_.push_back(std::move(input.queued_bytes));
   unsent_.push_back(std::move(input.reserved_bytes));
-  core_->handle_tell(input.to, input.type_name, std::move(input.content));
+  core_->actors().tell(input.to, input.type_name, std::move(input.content));
 }
 
 void node_actor::handle(context&, node_input::undelivered& input) {
   delivery failed{std::move(input.from), {}};
   failed.message.to = std::move(input.to);
   failed.message.name = std::move(input.type_name);
-  core_->handle_undelivered(failed, input.reason);
+  core_->actors().handle_undelivered(failed, input.reason);
 }
 
 void node_actor::handle(context& self, node_input::remote_watch& input) {
   if (input.is_wanted) {
     core_->handle_watch(input.watcher, self.now());
   } else {
-    core_->handle_unwatch(input.watcher, self.now());
+    core_->actors().unwatch(input.watcher, self.now());
   }
 }
 
-void node_actor::handle(context&, node_input::remote_stop& input) { core_->handle_stop(input.target, input.when); }
-
-void node_actor::handle(context& self, node_input::local_ended& input) {
-  core_->handle_local_ended(input.target, self.now());
-}
-
-void node_actor::handle(context& self, node_input::recheck_path& input) {
-  for (const actor_key& target : paths_.take_ended(input.path)) core_->handle_local_ended(target, self.now());
-}
+void node_actor::handle(context&, node_input::remote_stop& input) { core_->actors().stop(input.target, input.when); }
 
 void node_actor::handle(context& self, node_input::run_callback& input) {
   if (is_withdrawing_) return deferred_callbacks_.push_back(std::move(input.callback));
@@ -246,7 +229,7 @@ void node_actor::handle(context&, node_input::change_registrations& input) {
 }
 
 void node_actor::handle(context& self, node_input::inspect& input) {
-  links_.tick();  // so that the counters are current
+  exchange_.links().tick();  // so that the counters are current
   poll_core(self);
   (void)call_user_code(self, "an inspecting function", [&] { input.callback(*core_); });
 }
@@ -281,9 +264,11 @@ void node_actor::handle(context& self, const node_input::lease_requested& input)
 void node_actor::handle(context& self, const node_input::arbiter_answered& input) {
   poll_core(self);
   tenant_group_.handle_answer(input.answer);
+  if (tenant_group_.has_read_roster()) state_->readiness->meet(readiness::need::arbiter);
 }
 
 void node_actor::handle(context& self, node_input::drain& input) {
+  state_->gateway->handle_leaving();
   drain_callbacks_.push_back(std::move(input.on_done));
   if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
   tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
@@ -291,9 +276,9 @@ void node_actor::handle(context& self, node_input::drain& input) {
 
 void node_actor::handle(context& self, const node_input::handed_over&) {
   tenant_group_.end();
-  links_.tick();  // the core must know of the latest messages
-  core_->handle_drain(self.now());
-  paths_.handle_leaving();
+  exchange_.links().tick();  // the core must know of the latest messages
+  core_->handle_drain(self.now(), state_->gateway->has_callers());
+  exchange_.paths().handle_leaving();
   if (!is_withdrawing_) withdraw_own();
   if (is_withdrawing_) self.self().tell(node_input::withdraw_more{});
 }
@@ -325,7 +310,7 @@ void node_actor::handle(context& self, node_input::tick&) {
 }
 
 void node_actor::handle_timer(context& self) {
-  if (links_.next_deadline() <= self.now()) links_.tick();
+  if (exchange_.links().next_deadline() <= self.now()) exchange_.links().tick();
   core_->handle_tick(self.now());
 }
 
@@ -341,8 +326,8 @@ void node_actor::poll_core(context& self) {
   if (arbiter_) poll_arbitration(self);
   unsent_.clear();
   unpolled_bytes_ = 0;
-  state_->registration_count.store(core_->registrations().registration_count(), std::memory_order_relaxed);
-  state_->own_registration_count.store(core_->registrations().own_registration_count(), std::memory_order_relaxed);
+  state_->counts.registrations.store(core_->registrations().registration_count(), std::memory_order_relaxed);
+  state_->counts.own_registrations.store(core_->registrations().own_registration_count(), std::memory_order_relaxed);
   add_new_observers(self);
   report_dropped_frames(self);
   arm_timer(self);
@@ -363,7 +348,7 @@ void node_actor::apply_effects(context& self, ready effects) {
     // Update the links before any actor learns of a new member or gets its messages, so that the actor can reply
     // immediately.
     members_ = core_->members();
-    links_.handle_members(*members_);
+    exchange_.links().handle_members(*members_);
   }
   tenant_group_.handle_effects(effects);
   for (const member_event& event : effects.events) {
@@ -381,26 +366,12 @@ void node_actor::apply_effects(context& self, ready effects) {
     state_->transport->disconnect(link.address);
   }
   send(effects.frames);
-  links_.handle_effects(effects);
-  for (const delivery& delivery : effects.deliveries) {
-    if (const auto failure = deliver(delivery)) core_->handle_undelivered(delivery, *failure);
-  }
-  for (const local_watch& request : effects.watches) {
-    set_watched(self, request);
-  }
-  for (const local_stop& request : effects.stops) {
-    arrivals_->stop({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}}, request.when);
-  }
-  for (const death_watch& watcher : effects.terminated) {
-    watcher.notify_terminated();
-  }
-  for (const lost_message& message : effects.lost_messages) {
-    report_lost(message);
-  }
+  exchange_.apply(self, effects);
   for (const event& event : effects.log) {
     self.write(event);
   }
   publish(self, effects);
+  state_->gateway->handle_effects(*core_, effects);
   if (!effects.is_drain_over) return;
   awaits_release_ = tenant_group_.is_releasing();
   if (!awaits_release_) finish_drain(self);
@@ -421,36 +392,6 @@ void node_actor::send(const std::vector<outgoing>& frames) {
   }
 }
 
-std::optional<delivery_failure> node_actor::deliver(const delivery& delivery) {
-  if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
-  return arrivals_->deliver(core_->self(), delivery);
-}
-
-std::optional<delivery_failure> node_actor::answer_path_question(const delivery& question) {
-  byte_reader reader{question.message.content};
-  const actor_address asker = read_address(reader);
-  if (reader.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
-    return delivery_failure::undecodable;
-  }
-  const std::string& path = question.message.to.path;
-  byte_writer writer;
-  path_codec<path_answer>::write({{core_->self(), path, paths_.answer(path)}}, writer);
-  links_.tell(asker, path_answer::message_name, std::move(writer).take());
-  return std::nullopt;
-}
-
-void node_actor::set_watched(context& self, const local_watch& request) {
-  if (local_paths::is_path_watch(request.target)) return paths_.set_watched(request.target, request.is_wanted);
-  const auto target =
-      system_.resolve({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}});
-  if (!target) return;
-  if (request.is_wanted) {
-    self.watch(*target, node_input::local_ended{request.target});
-  } else {
-    self.unwatch(*target);
-  }
-}
-
 void node_actor::publish(context& self, ready& effects) {
   if (effects.members_changed) {
     // If this node was forced to leave, remember how many members the cluster had. With `keep_majority`, the next node
@@ -466,7 +407,7 @@ void node_actor::publish(context& self, ready& effects) {
     }
   }
   for (const member_event& event : effects.events) {
-    // Fail the pending asks to this member. `links_` has already marked it as unreachable or removed it, so an
+    // Fail the pending asks to this member. `link_keeper` has already marked it as unreachable or removed it, so an
     // actor that asks again gets an error at once.
     if (event.kind != member_event_kind::up && event.kind != member_event_kind::reachable) {
       system_.kernel()->handle_unreachable(event.node);
@@ -496,6 +437,7 @@ void node_actor::finish_drain(context& self) {
 }
 
 void node_actor::stop_transport(context& self) {
+  state_->gateway->close();
   state_->transport->stop();
   for (const auto& callback : std::exchange(leave_callbacks_, {})) {
     (void)call_user_code(self, "the leave callback", callback);
@@ -517,6 +459,7 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   // `serves` is false while a node with `keep_majority` cannot be sure of a majority. A new observer assumes true. An
   // inherited observer may have heard false from the previous node, so it always gets the current value.
   if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();
+  snapshot.view = core_->view();
   observers_.push_back(observer);
   (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(snapshot); });
 }
@@ -527,15 +470,16 @@ void node_actor::report_lost(const lost_message& message) const {
 
 void node_actor::report_dropped_frames(context& self) {
   constexpr std::chrono::seconds report_interval{10};
-  if (state_->dropped_frames.load(std::memory_order_relaxed) == 0 || self.now() < next_drop_report_) return;
+  if (state_->counts.dropped_frames.load(std::memory_order_relaxed) == 0 || self.now() < next_drop_report_) return;
   next_drop_report_ = self.now() + report_interval;
   self.write(event{severity::warning, "frames_dropped"}
                  .with("node", core_->self().name)
-                 .with("count", state_->dropped_frames.exchange(0, std::memory_order_relaxed)));
+                 .with("count", state_->counts.dropped_frames.exchange(0, std::memory_order_relaxed)));
 }
 
 void node_actor::arm_timer(context& self) {
-  const instant deadline = std::min({core_->next_deadline(), tenant_group_.next_deadline(), links_.next_deadline()});
+  const instant deadline =
+      std::min({core_->next_deadline(), tenant_group_.next_deadline(), exchange_.links().next_deadline()});
   if (deadline == timer_deadline_) return;
   if (timer_deadline_ != instant_never) self.cancel(timer_);
   timer_deadline_ = deadline;

@@ -13,8 +13,7 @@
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/cluster/arrivals.hpp"
-#include "muster/cluster/link_keeper.hpp"
-#include "muster/cluster/local_paths.hpp"
+#include "muster/cluster/exchange.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_messages.hpp"
 #include "muster/cluster/node_state.hpp"
@@ -48,20 +47,21 @@ class node_actor final : public actor<node_message>, private registrations {
 
  private:
   // Inputs.
+  template <typename Input>
+  void handle(context& self, const Input& input) {
+    exchange_.handle(self, input);
+  }
+  void handle(context& self, node_input::about_guests& input);
   void handle(context& self, node_input::frame_received& input);
   void handle(context& self, node_input::gossip_received& input);
   void handle(context& self, node_input::frame_lost& input);
   void handle(context& self, node_input::wake_up& input);
-  void handle(context& self, const node_input::flush_link& input);
-  void handle(context& self, const node_input::link_losses& input);
   void handle(context& self, node_input::link_message& input);
   void handle(context& self, node_input::finish_sending& input);
   void handle(context& self, node_input::remote_tell& input);
   void handle(context& self, node_input::undelivered& input);
   void handle(context& self, node_input::remote_watch& input);
   void handle(context& self, node_input::remote_stop& input);
-  void handle(context& self, node_input::local_ended& input);
-  void handle(context& self, node_input::recheck_path& input);
   void handle(context& self, node_input::run_callback& input);
   void handle(context& self, node_input::change_registrations& input);
   void handle(context& self, node_input::withdraw_more& input);
@@ -96,10 +96,6 @@ class node_actor final : public actor<node_message>, private registrations {
   void poll_arbitration(context& self);
   void apply_effects(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
-  [[nodiscard]] std::optional<delivery_failure> deliver(const delivery& delivery);
-  /// Tells the sender of a `path_question` which actor lives at the local path that it asks about.
-  [[nodiscard]] std::optional<delivery_failure> answer_path_question(const delivery& question);
-  void set_watched(context& self, const local_watch& request);
   /// Reports changes of members and registrations to `cluster::node` handles, observers and subscribers. Fails the
   /// pending `ask` calls to members that are unreachable or gone.
   void publish(context& self, ready& effects);
@@ -134,13 +130,11 @@ class node_actor final : public actor<node_message>, private registrations {
 
   actor_system& system_;
   const std::shared_ptr<node_state> state_;
-  const std::shared_ptr<const arrivals> arrivals_;
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
   const std::shared_ptr<arbiter::port> arbiter_;  // may be null
   tenant_group tenant_group_;                     // the actors that run singletons and entities
-  local_paths paths_;
-  link_keeper links_;
+  exchange exchange_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
   std::vector<std::shared_ptr<registration_observer>> new_observers_;  // `poll_core` moves them to `observers_`

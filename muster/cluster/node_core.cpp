@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/roles.hpp"
 #include "muster/gossip/message_codec.hpp"
@@ -57,6 +58,10 @@ result<void> node_core::start(instant now) {
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
   out_.new_identity = self_;
+  if (options_.seeds.empty()) {  // the node knows its whole cluster before its first turn
+    gathering_.handle_joined(now);
+    poll_gathering(now);
+  }
   return {};
 }
 
@@ -99,7 +104,7 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
     return;
   }
   const frame_header& header = decoded->header;
-  if (!authenticated_name.empty() && authenticated_name != header.name) {
+  if (!allows_name(authenticated_name, header.name) || is_guest_name(header.name)) {
     ++counters_.impersonated;
     log_offence("impersonated", sender_name, fmt::format("it claimed to be '{}'", header.name));
     return;
@@ -113,7 +118,9 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
     if (header.layer != channel::membership) return;
   }
   switch (header.layer) {
-    case channel::membership: participant_->handle_message(decoded->payload, authenticated_name, now); return;
+    case channel::membership:
+      if (!screen_handshake(decoded->payload, now)) return;
+      return participant_->handle_message(decoded->payload, authenticated_name.empty() ? "" : header.name, now);
     case channel::gossip: handle_gossip(*decoded, now); return;
     case channel::actors: handle_actors(*decoded, now); return;
   }
@@ -140,12 +147,12 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
     return;
   }
   gossip_->handle_message(sender->origin, *decoded, now);
+  const auto* const greeting = std::get_if<gossip::greeting>(&*decoded);
+  if (greeting == nullptr) return;
+  gathering_.handle_greeting(sender->origin, greeting->own.version);
   // While this node drains, it greets its peers (`ask_peers_to_confirm_withdrawals`) after the withdrawals of its
   // registrations. So the reply (a greeting without `wants_reply`) shows that the withdrawals have arrived.
-  if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
-      drain_ && greeting != nullptr && !greeting->wants_reply) {
-    drain_->handle_confirmed(sender->node, now);
-  }
+  if (drain_ && !greeting->wants_reply) drain_->handle_confirmed(sender->node, now);
 }
 
 void node_core::handle_actors(const frame_view& frame, instant now) {
@@ -163,6 +170,7 @@ void node_core::handle_connection_lost(std::string_view address, instant now) {
 }
 
 void node_core::handle_connection_refused(std::string_view address, instant now) {
+  gathering_.handle_seed(address);
   if (phase_ != phase::ended) participant_->handle_connection_refused(address, now);
 }
 
@@ -196,7 +204,7 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
 
 // --- from the driver ---
 
-void node_core::handle_drain(instant now) {
+void node_core::handle_drain(instant now, bool has_guests) {
   if (phase_ == phase::ended || drain_) {
     // The node has ended or is already draining. If the wait is over, set `is_drain_over` again for this caller.
     out_.is_drain_over = out_.is_drain_over || phase_ == phase::ended || is_drain_over_reported_;
@@ -207,7 +215,7 @@ void node_core::handle_drain(instant now) {
   // path "?/user/worker" ("?" is `answer_prefix`). With neither registrations nor such watches, the node waits only for
   // its own last messages to arrive.
   const bool has_registrations = !peers_.empty() && gossip_->own_registration_count() > 0;
-  const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
+  const bool can_be_found = has_registrations || has_guests || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);
   set_phase(phase::leaving);
   close_registrations(fmt::format("this node is leaving the cluster '{}'", options_.cluster), /*is_failure=*/false);
@@ -243,16 +251,14 @@ void node_core::handle_tick(instant now) {
 
 instant node_core::next_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  const instant drain_deadline = drain_ && !is_drain_over_reported_ ? drain_->deadline() : instant_never;
+  const instant drain_deadline =
+      drain_ && !is_drain_over_reported_ ? std::max(drain_->deadline(), gathering_.calls_seeds_until()) : instant_never;
   return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(),
-                   peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline, next_slice_at_});
+                   peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline, next_slice_at_,
+                   gathering_.next_deadline()});
 }
 
 // --- from this node's actors ---
-
-void node_core::handle_tell(const actor_address& to, std::string_view name, bytes content) {
-  actors_.tell(to, name, std::move(content));
-}
 
 void node_core::handle_watch(const death_watch& watcher, instant now) {
   const actor_node node = watcher.target().node;
@@ -261,16 +267,6 @@ void node_core::handle_watch(const death_watch& watcher, instant now) {
                        (peer != nullptr && peer->node.incarnation > node.incarnation) ||
                        participant_->is_removed(node.name, membership::incarnation{node.incarnation.value()});
   actors_.watch(watcher, is_gone, now);
-}
-
-void node_core::handle_unwatch(const death_watch& watcher, instant now) { actors_.unwatch(watcher, now); }
-
-void node_core::handle_stop(const actor_address& address, stop_when when) { actors_.stop(address, when); }
-
-void node_core::handle_local_ended(const actor_key& key, instant now) { actors_.handle_local_ended(key, now); }
-
-void node_core::handle_undelivered(const delivery& delivery, delivery_failure reason) {
-  actors_.handle_undelivered(delivery, reason);
 }
 
 void node_core::handle_refused(const actor_address& recipient) {
@@ -303,6 +299,19 @@ bool node_core::is_reachable(const actor_node& node) const {
   return node == self_ || (is_member(node) && peers_.is_reachable(node.name));
 }
 
+std::vector<key_count> node_core::keys(std::string_view prefix) const {
+  std::vector<key_count> out;
+  gossip_->for_each_key([&](const gossip::shared_text& key, std::size_t count) {
+    if (key.view().starts_with(prefix)) out.push_back({std::string{key.view()}, count});
+  });
+  return out;
+}
+
+view_state node_core::view() const noexcept {
+  if (phase_ != phase::ended && !gathering_.is_done()) return view_state::gathering;
+  return phase_ != phase::ended && serves_ ? view_state::complete : view_state::cut_off;
+}
+
 std::shared_ptr<const member_snapshot> node_core::members() const {
   auto out = std::make_shared<member_snapshot>();
   out->self = self_;
@@ -310,6 +319,7 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
   out->why_ended = end_reason_;
   out->serves = serves_ && phase_ != phase::ended;
   out->will_rejoin = options_.rejoin && !end_reason_.empty() && !has_lost_name_;
+  out->view = view();
   out->members.reserve(peers_.size() + 1);
   peers_.for_each([&](const known_node& peer) {
     auto [meta, roles] = unpack_roles(peer.member->meta);
@@ -332,9 +342,6 @@ std::uint64_t node_core::wall_clock_ms(instant now) const {
   return start_wall_clock_ms_ + static_cast<std::uint64_t>(std::max<std::int64_t>(elapsed_ms, 0));
 }
 
-std::size_t node_core::frame_bytes_max() const noexcept {
-  return std::max({options_.frame_bytes_max, options_.gossip.message_bytes_max, membership::any_message_bytes_max}) +
-         frame_overhead_bytes_max;
-}
+std::size_t node_core::frame_bytes_max() const noexcept { return incoming_frame_bytes_max(options_); }
 
 }  // namespace muster::cluster

@@ -16,6 +16,7 @@
 #include "muster/cluster/drain_period.hpp"
 #include "muster/cluster/early_frames.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/gathering.hpp"
 #include "muster/cluster/options.hpp"
 #include "muster/cluster/peer_table.hpp"
 #include "muster/cluster/ready.hpp"
@@ -78,9 +79,9 @@ class node_core {
   /// `options::drain_quiet`, or after `options::drain_timeout`.
   ///
   /// The quiet time normally starts with this call, because peers may still send to actors that they have found. If
-  /// peers can find no actor here (through a registration or a path router), only this node's own messages have yet to
-  /// arrive. Then the quiet time starts earlier, at the last actor message that the node has sent.
-  void handle_drain(instant now);
+  /// peers can find no actor here (through a registration or a path router, or as guests), only this node's own
+  /// messages have yet to arrive. Then the quiet time starts earlier, at the last actor message that the node has sent.
+  void handle_drain(instant now, bool has_guests = false);
   /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
@@ -106,6 +107,8 @@ class node_core {
   /// Removes up to `count_max` registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max) { return gossip_->remove_oldest(count_max); }
   [[nodiscard]] const gossip::replicator& registrations() const noexcept { return *gossip_; }
+  /// The keys that begin with `prefix`, in no order.
+  [[nodiscard]] std::vector<key_count> keys(std::string_view prefix) const;
   /// The effective options, which may differ from the requested ones.
   [[nodiscard]] const gossip::options& gossip_options() const noexcept { return options_.gossip; }
   /// The value must pass `gossip::options::check`.
@@ -113,22 +116,14 @@ class node_core {
 
   // --- from this node's actors ---
 
-  /// For a node without links.
-  void handle_tell(const actor_address& to, std::string_view name, bytes content);
+  /// Takes the inputs that do not depend on membership. `poll_ready` returns their effects.
+  [[nodiscard]] remote_actors& actors() noexcept { return actors_; }
   void handle_watch(const death_watch& watcher, instant now);
-  void handle_unwatch(const death_watch& watcher, instant now);
-  void handle_stop(const actor_address& address, stop_when when);
-  /// An actor named in `ready::watches` has ended.
-  void handle_local_ended(const actor_key& key, instant now);
-  /// A message from `ready::deliveries` could not be delivered.
-  void handle_undelivered(const delivery& delivery, delivery_failure reason);
   /// The transport refused a frame from `ready::frames`, which carried a message for `recipient`.
   void handle_refused(const actor_address& recipient);
 
   // --- from the links ---
 
-  /// Messages wait for this peer. The core finds out whether it has links, and says so in `ready::link_decisions`.
-  void handle_link_wanted(const actor_node& peer, instant now) { actors_.offer_link(peer, now); }
   /// The peer's `link_control` has arrived.
   void handle_link_control(const actor_node& peer, byte_view envelope, instant now);
   void handle_link_traffic(const link_traffic& traffic, instant now);
@@ -151,6 +146,7 @@ class node_core {
   /// Whether this node *serves*: it may do work that only one side of a network split may do. Always true without the
   /// option `membership.keep_majority`.
   [[nodiscard]] bool serves() const noexcept { return serves_; }
+  [[nodiscard]] view_state view() const noexcept;
   /// With `keep_majority`, the number of seed nodes; otherwise 0.
   [[nodiscard]] std::size_t seed_count() const noexcept {
     return options_.membership.keep_majority ? options_.seeds.size() : 0;
@@ -175,6 +171,8 @@ class node_core {
                                                instant now);
 
   // Input.
+  /// Returns false if membership must not see this message; see old_members.cpp.
+  [[nodiscard]] bool screen_handshake(byte_view payload, instant now);
   void handle_gossip(const frame_view& frame, instant now);
   void handle_actors(const frame_view& frame, instant now);
   /// The member that sent the frame, or null. If the sender may still become a member, the frame is held until then.
@@ -187,6 +185,9 @@ class node_core {
   void ask_peers_to_confirm_withdrawals(instant now);
   void report_drain_over();
   void poll_membership(instant now);
+  /// Makes a seed of an old release answer with a refusal.
+  void probe_release(const std::string& seed);
+  void poll_gathering(instant now);
   /// Returns true if this node had to rejoin.
   bool poll_gossip(instant now);
   void poll_actors(instant now);
@@ -240,6 +241,7 @@ class node_core {
   std::unique_ptr<membership::participant> participant_;
   std::unique_ptr<gossip::replicator> gossip_;
   remote_actors actors_;
+  gathering gathering_{options_, address_, start_time_};
   peer_table peers_;
   bool serves_{true};
   /// The unreachable members whose work may be taken over. With `keep_majority`, those that membership reports have
@@ -253,8 +255,6 @@ class node_core {
   early_frames early_frames_;  ///< frames whose sender is not a member yet
   /// The connections on which `send_to_member` needs no further introduction during this `poll_ready`.
   std::set<std::pair<const known_node*, channel>> introduced_;
-  /// The highest incarnation of this node that a peer's gossip has rejected. The next incarnation must exceed it.
-  std::uint64_t highest_refused_{0};
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;
   node_counters counters_;

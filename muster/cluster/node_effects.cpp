@@ -8,6 +8,7 @@
 
 #include "muster/cluster/identity.hpp"
 #include "muster/cluster/node_core.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/gossip/message_codec.hpp"
 
 namespace muster::cluster {
@@ -31,12 +32,15 @@ ready node_core::poll_ready(instant now) {
   // Membership first, because gossip and actors send only to members.
   do {
     poll_membership(now);
+    poll_gathering(now);
   } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
   // The pause between two slices leaves time for the inputs that wait.
   if (gossip_->has_slices()) next_slice_at_ = std::min(next_slice_at_, now + std::chrono::milliseconds{1});
   introduced_.clear();
-  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now)) report_drain_over();
+  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now) && now >= gathering_.calls_seeds_until()) {
+    report_drain_over();
+  }
   out_.members_changed = std::exchange(members_changed_, false);
   return std::exchange(out_, {});
 }
@@ -101,6 +105,7 @@ void node_core::poll_membership(instant now) {
       // Member tables use the gossip channel, so that they do not delay the pings that detect failures.
       const channel channel = message.kind == membership::traffic::bulk ? channel::gossip : channel::membership;
       send(message.destination(), channel, make_frame(channel::membership, message.content));
+      if (phase_ == phase::joining && !message.to && is_derived_name(self_.name)) probe_release(message.address);
     }
     for (const auto& event : effects.events) {
       handle_member_event(event, now);
@@ -115,6 +120,8 @@ void node_core::poll_membership(instant now) {
     for (const auto& refusal : effects.refusals) {
       log_offence("refused_to_let_join", refusal.address, refusal.message);
     }
+    for (const auto& seed : effects.answered_seeds) gathering_.handle_seed(seed->address);
+    if (effects.joined) gathering_.handle_joined(now);
     if (effects.joined && phase_ == phase::joining) {
       set_phase(phase::joined);
       out_.log.push_back(event{severity::info, "cluster_joined"}
@@ -133,6 +140,18 @@ void node_core::poll_membership(instant now) {
       rejoin(effects.rejoin->above.value(), std::move(effects.rejoin->seeds), effects.rejoin->invited_by,
              effects.rejoin->reason, now);
     }
+  }
+}
+
+void node_core::poll_gathering(instant now) {
+  if (phase_ == phase::ended || !gathering_.advance(*gossip_, now)) return;
+  members_changed_ = true;
+  out_.news.view = view();
+  if (const auto names = gathering_.awaited_names(); !names.empty()) {
+    out_.log.push_back(event{severity::warning, "gather_timed_out"}
+                           .with("node", self_.name)
+                           .with("awaited", fmt::to_string(fmt::join(names, ", ")))
+                           .with("what", "listings may lack their actors until they answer"));
   }
 }
 
@@ -159,7 +178,6 @@ bool node_core::poll_gossip(instant now) {
   }
   if (!effects.forgotten_self || phase_ == phase::ended || phase_ == phase::leaving) return false;
   const gossip::forgotten_self& refusal = *effects.forgotten_self;
-  highest_refused_ = std::max(highest_refused_, refusal.above.value());
   std::vector<std::string> seeds;
   constexpr std::size_t seeds_max = 8;
   peers_.for_each([&](const known_node& peer) {
@@ -167,7 +185,7 @@ bool node_core::poll_gossip(instant now) {
   });
   const known_node* const reporter = peers_.find(refusal.reporter.node.view());
   const std::string invited_by = reporter == nullptr ? std::string{} : reporter->address();
-  rejoin(highest_refused_, std::move(seeds), invited_by,
+  rejoin(refusal.above.value(), std::move(seeds), invited_by,
          fmt::format("'{}' rejects this incarnation (reason: {})", refusal.reporter.node,
                      gossip::to_string(refusal.reason)),
          now);
@@ -253,6 +271,7 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
   }
   departing_.erase(peer->node);
   report_reachability(peer->node);
+  gathering_.handle_reachable(peer->origin);
   gossip_->handle_member_up(peer->origin, now);
   actors_.handle_node_up(peer->node, now);
   if (links_eagerly()) actors_.offer_link(peer->node, now);
@@ -278,9 +297,11 @@ void node_core::set_reachable(const known_node& peer, bool is_reachable, instant
       {is_reachable ? member_event_kind::reachable : member_event_kind::unreachable, peer.node, peer.address()});
   out_.log.push_back(log_entry_of(out_.events.back(), self_.name));
   if (is_reachable) {
+    gathering_.handle_reachable(peer.origin);
     gossip_->handle_member_up(peer.origin, now);
     actors_.handle_node_up(peer.node, now);
   } else {
+    gathering_.handle_lost(peer.origin);
     gossip_->handle_member_unreachable(peer.origin);
     actors_.handle_node_unreachable(peer.node);
     if (drain_) drain_->stop_waiting_for(peer.node);
@@ -308,6 +329,7 @@ void node_core::set_serves(bool serves) {
   serves_ = serves;
   members_changed_ = true;
   out_.news.serves = serves;
+  out_.news.view = view();
   silenced_.clear();  // when this node regains the majority, `poll_membership` fills the set anew
   peers_.for_each([&](const known_node& peer) { report_reachability(peer.node); });
   out_.log.push_back(event{serves ? severity::info : severity::warning, serves ? "majority_found" : "majority_lost"}
@@ -345,6 +367,7 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
   out_.events.push_back({kind, peer->node, peer->address()});
   if (phase_ != phase::ended) out_.log.push_back(log_entry_of(out_.events.back(), self_.name));
   departing_.insert(peer->node);
+  gathering_.handle_lost(peer->origin);
   silenced_.erase(peer->node);
   broken_links_.erase(peer->node);
   if (drain_) drain_->stop_waiting_for(peer->node);
@@ -398,8 +421,7 @@ void node_core::add_if_member(std::string_view name, instant now) {
 
 void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::string> seeds, std::string_view invited_by,
                        std::string_view reason, instant now) {
-  const std::uint64_t incarnation_min =
-      std::max({refused_incarnation, highest_refused_, self_.incarnation.value()}) + 1;
+  const std::uint64_t incarnation_min = std::max(refused_incarnation, self_.incarnation.value()) + 1;
   const auto next = membership::make_incarnation(wall_clock_ms(now), random_, membership::incarnation{incarnation_min});
   for (const auto& seed : options_.seeds) {
     if (std::ranges::find(seeds, seed) == seeds.end()) seeds.push_back(seed);
@@ -415,6 +437,8 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   broken_links_.clear();
   members_changed_ = true;
   set_serves(/*serves=*/true);  // a new `participant_` starts as serving, and reports only changes
+  gathering_ = {options_, address_, now};
+  out_.news.view = view();
   actors_.flush_inboxes(now);
   // The outgoing actor messages have sequence numbers of the old incarnation. Send them before `self_` changes, so that
   // their frames name the old incarnation too.
@@ -447,6 +471,7 @@ void node_core::close_registrations(std::string reason, bool is_failure) {
 
 void node_core::end(std::string reason, instant now) {
   set_phase(phase::ended);
+  out_.news.view = view();
   end_reason_ = std::move(reason);
   close_registrations(end_reason_.empty()
                           ? fmt::format("this node has left the cluster '{}'", options_.cluster)

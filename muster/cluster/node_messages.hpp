@@ -14,6 +14,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/cluster/actor_messages.hpp"
+#include "muster/cluster/guests/inputs.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/registrations.hpp"
 #include "muster/cluster/tenant.hpp"
@@ -218,6 +219,11 @@ struct adopt_listeners {
 struct core_ended {
   static constexpr bool skips_dead_letter = true;
 };
+struct about_guests {
+  static constexpr bool skips_dead_letter = true;
+  guests::any_input content;
+};
+
 struct tick {
   static constexpr bool skips_dead_letter = true;
 };
@@ -232,6 +238,7 @@ using node_message =
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
                  node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered,
                  node_input::lease_requested, node_input::arbiter_answered, node_input::flush_link,
-                 node_input::link_losses, node_input::link_message, node_input::finish_sending, node_input::settled>;
+                 node_input::link_losses, node_input::link_message, node_input::finish_sending, node_input::settled,
+                 node_input::about_guests>;
 
 }  // namespace muster::cluster

@@ -4,6 +4,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/actor_metrics.hpp"
+#include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/peer_link.hpp"
@@ -47,9 +48,13 @@ std::string node::metrics() const {
   const auto current = state();
   metrics_text out;
   write_members(out, *members());
+  const auto guests = current->gateway ? current->gateway->figures() : guests::gateway_figures{};
+  out.begin("guests", "The guests that are connected to this member.").sample({}, guests.connected);
+  out.begin("guests_max", "How many guests may be connected to this member.").sample({}, guests.limit);
+  out.begin("guests_refused_total", "How often this member has refused a guest.").sample({}, guests.refused);
 
-  const std::size_t own = current->own_registration_count.load(std::memory_order_relaxed);
-  const std::size_t all = current->registration_count.load(std::memory_order_relaxed);
+  const std::size_t own = current->counts.own_registrations.load(std::memory_order_relaxed);
+  const std::size_t all = current->counts.registrations.load(std::memory_order_relaxed);
   out.begin("registrations", "The registrations that this node holds.")
       .sample(R"(origin="self")", own)
       .sample(R"(origin="others")", all - std::min(own, all));

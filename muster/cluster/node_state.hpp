@@ -11,11 +11,14 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/actor_system.hpp"
 #include "muster/actor/guarded.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/node_messages.hpp"
+#include "muster/cluster/options.hpp"
 #include "muster/cluster/pending_callback.hpp"
+#include "muster/cluster/readiness.hpp"
 #include "muster/cluster/registrations.hpp"
 #include "muster/cluster/transport.hpp"
 #include "muster/gossip/options.hpp"
@@ -24,6 +27,9 @@ namespace muster::cluster {
 
 class inbound_codecs;
 class node;
+namespace guests {
+class gateway;
+}
 
 /// A node's observers of registrations, its subscribers to membership changes, and its tenants (the actors that run
 /// singletons and entities; see tenant.hpp). If the actor system joins a cluster again, its new node takes them over.
@@ -71,13 +77,22 @@ struct node_state {
   /// If this node was forced to leave: how many members the cluster had. If the actor system joins again, its new node
   /// gets this value as `membership::options::former_size`.
   std::atomic<std::size_t> former_size{0};
-  /// How many incoming frames were dropped for lack of room since this count was last logged.
-  std::atomic<std::uint64_t> dropped_frames{0};
   std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown
   std::atomic<bool> was_asked_to_leave{false};
-  std::atomic<std::size_t> registration_count{0};
-  std::atomic<std::size_t> own_registration_count{0};
+  std::shared_ptr<cluster::readiness> readiness;  ///< shared with the earlier nodes of this actor system
+  /// Null unless the links of this state lead from a member to the other members.
+  std::shared_ptr<guests::gateway> gateway;
 
+  struct figures {
+    std::atomic<std::size_t> registrations{0};
+    std::atomic<std::size_t> own_registrations{0};
+    /// The incoming frames that were dropped for lack of room since this count was last logged.
+    std::atomic<std::uint64_t> dropped_frames{0};
+  };
+  figures counts;
+
+  /// Sets the fields that follow from these.
+  void configure(const actor_system& system, const options& settings, std::shared_ptr<const inbound_codecs> decoders);
   /// The link to a member, or null. The first function takes any incarnation.
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const std::string& name) const;
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& member) const;

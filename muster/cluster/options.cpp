@@ -1,8 +1,12 @@
 #include "muster/cluster/options.hpp"
 
+#include <algorithm>
 #include "muster/actor/actor_address.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/cluster/frame.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/cluster/roles.hpp"
+#include "muster/membership/message_codec.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -20,8 +24,13 @@ result<void> check_time(duration value, std::string_view name) {
 
 }  // namespace
 
+std::size_t incoming_frame_bytes_max(const options& options) noexcept {
+  return std::max({options.frame_bytes_max, options.gossip.message_bytes_max, membership::any_message_bytes_max}) +
+         frame_overhead_bytes_max;
+}
+
 result<void> validate(const options& options) {
-  if (auto valid = actor_kernel::check_name("the name of a node", options.name, membership::name_bytes_max); !valid) {
+  if (auto valid = check_node_name("the name of a node", options.name, membership::name_bytes_max); !valid) {
     return valid;
   }
   if (options.arbiter_lease < arbiter_lease_least || options.arbiter_lease > arbiter_lease_most) {
@@ -39,6 +48,7 @@ result<void> validate(const options& options) {
            check(options.watches_per_node_max > 0, "watches_per_node_max", options.watches_per_node_max, "1 or more"),
            check(options.gap_frames_max > 0, "gap_frames_max", options.gap_frames_max, "1 or more"),
            check(options.gap_bytes_max > 0, "gap_bytes_max", options.gap_bytes_max, "1 or more"),
+           check_time(options.gather_timeout, "gather_timeout"),
            check_time(options.gap_timeout, "gap_timeout"),
            check_time(options.link_timeout, "link_timeout"),
            check_time(options.watch_retry, "watch_retry"),

@@ -89,7 +89,21 @@ struct options {
   /// Up to this many peers, a node opens its link to each at once, so that no first message waits for that. Beyond
   /// it, most links would only cost sockets and heartbeats.
   std::size_t eager_links_max{16};
+  /// A node that has joined waits this long for a silent member's registrations, and five times as long for those that
+  /// are on their way. Then its listings count as complete.
+  duration gather_timeout{std::chrono::seconds{2}};
+  /// The node is not ready until the program calls `node::set_ready`.
+  bool holds_readiness{false};
+  /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is no member. Its name gets a
+  /// random suffix. See docs/guide/guests.md.
+  bool guest{false};
+  /// How many guests may be connected to this member. With 0 it admits none, but its actors still answer the guests of
+  /// other members.
+  std::size_t guests_max{2000};
 };
+
+/// The largest frame that a node with these options accepts.
+[[nodiscard]] std::size_t incoming_frame_bytes_max(const options& options) noexcept;
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and
 /// gossip check their own options.

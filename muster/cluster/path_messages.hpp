@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/actor/remote_ref.hpp"
 #include "muster/base/codec.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
 
@@ -12,6 +13,7 @@ namespace muster::cluster {
 
 /// The path of `node_actor`, the actor that speaks the cluster's protocols on each node.
 inline constexpr std::string_view node_path = "/system/cluster/node";
+inline constexpr std::string_view node_actor_name = "cluster/node";
 
 /// Asks which actor lives at a path. It is sent to that path, with `any_incarnation`, but the node answers it.
 struct path_question {
@@ -36,5 +38,13 @@ struct path_codec {
   static void write(const Message& message, byte_writer& writer) { write_address(writer, message.address); }
   static std::optional<Message> read(const actor_system&, byte_reader& reader) { return Message{read_address(reader)}; }
 };
+
+/// A ref with which to ask about a path of another node, or to watch the answer.
+[[nodiscard]] inline actor_ref<path_question> path_ref(std::shared_ptr<actor_kernel::kernel_state> kernel,
+                                                       const actor_address& address) {
+  using question_endpoint = actor_kernel::remote_endpoint<path_question, path_codec<path_question>>;
+  return actor_kernel::refs::typed<path_question>(new question_endpoint{std::move(kernel), address},
+                                                  &question_endpoint::accept<path_question>);
+}
 
 }  // namespace muster::cluster

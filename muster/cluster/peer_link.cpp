@@ -25,6 +25,7 @@ constexpr std::size_t spare_count = 1024;
 constexpr std::size_t notice_factor = 2;
 /// After this many packets the node's actor looks at its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
+constexpr int unhandled_count_max = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
   byte_writer payload;
@@ -67,10 +68,15 @@ peer_link::~peer_link() = default;
 
 peer_link::cores& peer_link::cores_of(shared_state& locked) const {
   if (!locked.parts) {
+    const auto width = is_guest_name(setup_.self.name) ? links::sender::width::narrow : links::sender::width::wide;
     locked.parts = std::make_unique<cores>(
-        cores{{first_epoch(setup_.clock.now()), setup_.timeout}, links::receiver{setup_.batch_bytes_max}});
+        cores{{first_epoch(setup_.clock.now()), setup_.timeout, width}, links::receiver{setup_.batch_bytes_max}});
   }
   return *locked.parts;
+}
+
+bool peer_link::is_behind() const noexcept {
+  return unhandled_count_.load(std::memory_order_relaxed) > unhandled_count_max;
 }
 
 bool peer_link::has_work(const shared_state& locked) noexcept {
@@ -241,7 +247,7 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
     auto next = locked.current == mode::open ? sender.poll_packet(now) : std::nullopt;
     if (!next && !receiver.must_acknowledge()) break;
     links::packet& packet = next ? *next : next.emplace(sender.empty_packet());
-    packet.ack = receiver.take_ack();
+    packet.ack = is_behind() ? receiver.withhold_ack() : receiver.take_ack();
     packet.has_records = locked.current == mode::open && !lacks_records();
     byte_writer frame;
     frame.reserve(outgoing_prefix_.size() + header_bytes + packet.body.size());
@@ -268,7 +274,7 @@ peer_link::effects peer_link::flush(instant now) {
 peer_link::effects peer_link::tick(instant now) {
   return state_.with([&](shared_state& locked) {
     cores& parts = *locked.parts;
-    parts.in.handle_tick();
+    if (!is_behind()) parts.in.handle_tick();
     const bool has_timed_out = parts.out.handle_tick(now);
     if (has_timed_out) parts.paces.clear();
     effects out = poll(locked, now);
@@ -276,8 +282,8 @@ peer_link::effects peer_link::tick(instant now) {
     out.traffic = std::exchange(locked.traffic, {});
     out.traffic.is_sending = locked.traffic.is_sending = out.traffic.is_sending && !parts.out.is_idle();
     // A link that has just carried messages will probably carry more.
-    const bool is_quiet =
-        out.traffic.sent == 0 && out.traffic.received == 0 && !out.traffic.is_receiving && parts.out.is_idle();
+    const bool is_quiet = out.traffic.sent == 0 && out.traffic.received == 0 && !out.traffic.is_receiving &&
+                          parts.out.is_idle() && !parts.in.owes_ack();
     out.ends_ticks = is_quiet || locked.current == mode::closed;
     locked.is_ticking = !out.ends_ticks;
     return out;

@@ -14,6 +14,7 @@
 #include "muster/actor/actor_address.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/cluster/ready.hpp"
 #include "muster/cluster/transport.hpp"
 #include "muster/links/sender.hpp"
@@ -66,6 +67,15 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
   /// True if the link is open, and its peer is of 0.3.0 or 0.4.0. Its requests then have no records.
   [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
+
+  [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
+  void set_release(peer_release known) noexcept { release_.store(known, std::memory_order_relaxed); }
+
+  [[nodiscard]] bool leads_to_guest() const noexcept { return leads_to_guest_; }
+  /// Counts a guest's messages that wait on this node. While they are many, the link acknowledges no further ones.
+  void count_unhandled(int change) noexcept {
+    if (leads_to_guest_) unhandled_count_.fetch_add(change, std::memory_order_relaxed);
+  }
 
   // --- senders ---
 
@@ -154,11 +164,15 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   void announce_shape(links::sender& out, std::string_view name) const;
   [[nodiscard]] cores& cores_of(shared_state& locked) const;
   [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
+  [[nodiscard]] bool is_behind() const noexcept;
   [[nodiscard]] effects poll(shared_state& locked, instant now) const;
 
   const setup setup_;
   const bytes outgoing_prefix_;  // what precedes the packet in a frame
   const bytes incoming_prefix_;
+  const bool leads_to_guest_{is_guest_name(setup_.peer.name)};
+  std::atomic<int> unhandled_count_{0};
+  std::atomic<peer_release> release_{peer_release::unknown};
   old_queue old_queue_;
   std::atomic<bool> lacks_records_{false};  // written under the lock of `state_`
   /// Held during a delivery, which may send on any link. So it is never taken under `state_`'s lock, nor by the node's

@@ -28,7 +28,7 @@ struct outgoing {
   std::optional<actor_address> recipient{};
 };
 
-/// A message for a local actor. Report a failure with `node_core::handle_undelivered`.
+/// A message for a local actor. Report a failure with `remote_actors::handle_undelivered`.
 struct delivery {
   actor_node from;
   tell message;  ///< its `to` is an actor of this node
@@ -41,7 +41,7 @@ struct local_stop {
 };
 
 /// Tells the caller to start (`is_wanted`) or stop watching a local actor on behalf of other nodes. Report the actor's
-/// end with `node_core::handle_local_ended`, immediately if the actor has already ended.
+/// end with `remote_actors::handle_local_ended`, immediately if the actor has already ended.
 struct local_watch {
   actor_key target;
   bool is_wanted{true};
@@ -61,11 +61,15 @@ struct lost_message {
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
 
+/// A *current* peer knows derived names and guests (node_names.hpp). Releases before 0.6.0 do not.
+enum class peer_release : std::uint8_t { unknown, old, current };
+
 /// This node has learned whether a peer has links.
 struct link_decision {
   actor_node node;
   bool has_links{false};
   bool has_records{false};
+  peer_release release{peer_release::unknown};
 };
 
 /// An encoded `actor_envelope` to send over the link to a peer.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 
 #include "muster/actor/actor_address.hpp"
 #include "muster/base/result.hpp"
+#include "muster/cluster/members.hpp"
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/ready.hpp"
 
@@ -50,10 +52,20 @@ struct registration_news {
   std::optional<closing> closed;
   /// After `closed`: this node has joined again, and has no registrations of its own yet.
   bool reopened{false};
+  /// Holds once the changes above are applied. It may repeat the last value.
+  std::optional<view_state> view{};
+  /// A guest has only the registrations of the keys that it follows. These keys are now complete, or no longer are.
+  std::map<gossip::shared_text, bool> followed_keys{};
 
   [[nodiscard]] bool empty() const noexcept {
-    return changes.empty() && nodes.empty() && !serves && !new_identity && !closed && !reopened;
+    return changes.empty() && nodes.empty() && !serves && !new_identity && !closed && !reopened && !view &&
+           followed_keys.empty();
   }
+};
+
+struct key_count {
+  std::string key;
+  std::size_t registrations{0};
 };
 
 /// Observes the registrations of the cluster. The node's actor calls it, possibly inside another thread's `tell` to a

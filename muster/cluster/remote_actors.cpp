@@ -5,6 +5,7 @@
 
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/links/packet.hpp"
 
 namespace muster::cluster {
@@ -13,6 +14,11 @@ namespace {
 /// Limits the messages that one `retry` resends. Later retries resend the rest, once the first are confirmed.
 constexpr std::size_t retries_at_once_max = 4096;
 constexpr int retry_doublings_max = 4;
+
+template <typename Watchers>
+void move_watchers(Watchers& from, std::vector<death_watch>& to) {
+  for (auto& [key, watcher] : from) to.push_back(std::move(watcher));
+}
 
 actor_key key_of(const actor_address& address) { return {address.path, address.incarnation.value()}; }
 
@@ -34,6 +40,9 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
   auto peer = conversations_.find(node);
   const bool had_conversation = peer != conversations_.end();
   if (had_conversation) peer->second.is_reachable = true;
+  if (had_conversation && is_guest_name(self_.name)) {  // the member may have forgotten this guest meanwhile
+    for (const auto& [target, state] : peer->second.watches) peer->second.unconfirmed.insert(target);
+  }
   if (const auto waiting = pending_watches_.find(node); waiting != pending_watches_.end()) {
     const auto entry = pending_watches_.extract(waiting);
     peer = conversation_with(node);
@@ -54,6 +63,7 @@ remote_actors::conversations::iterator remote_actors::conversation_with(const ac
   if (!reachability) return conversations_.end();
   const auto [peer, is_new] = conversations_.try_emplace(node, options_);
   if (is_new) peer->second.is_reachable = *reachability;
+  if (is_new && (is_guest_name(node.name) || is_guest_name(self_.name))) peer->second.kind = peer_kind::with_links;
   return peer;
 }
 
@@ -86,13 +96,13 @@ void remote_actors::handle_node_dropped(const actor_node& node) {
 
 void remote_actors::handle_cluster_left() {
   for (auto& [peer, waiting] : std::exchange(pending_watches_, {})) {
-    terminate_all(waiting.watchers);
+    move_watchers(waiting.watchers, out_.terminated);
   }
 }
 
 void remote_actors::end_watches(const actor_node& node, conversation& peer_state) {
   for (auto& [target, state] : std::exchange(peer_state.watches, {})) {
-    terminate_all(state.watchers);
+    move_watchers(state.watchers, out_.terminated);
   }
   peer_state.unconfirmed.clear();
   drop_incoming_watches(node, peer_state);
@@ -236,6 +246,7 @@ void remote_actors::send_link_notice(conversations::iterator to, std::string_vie
 }
 
 void remote_actors::handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now) {
+  peer->second.release = greeting.is_current ? peer_release::current : peer_release::old;
   decide(peer, peer_kind::with_links, now, options_.has_records && greeting.has_records);
   if (std::exchange(peer->second.has_greeted, true)) return;
   for (auto& setting : differences(greeting_of(options_), greeting)) {
@@ -246,7 +257,10 @@ void remote_actors::handle_greeting(conversations::iterator peer, const link_gre
 void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records) {
   if (peer->second.kind != peer_kind::unknown) return;
   peer->second.kind = kind;
-  out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records});
+  // If a packet has overtaken the greeting, that may never come.
+  peer_release& release = peer->second.release;
+  if (release == peer_release::unknown) release = kind == peer_kind::old ? peer_release::old : peer_release::current;
+  out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records, release});
   if (peer->second.is_reachable) retry(peer, now);
 }
 
@@ -269,6 +283,11 @@ result<void> remote_actors::reject_packet(byte_view payload) {
   if (auto packet = links::decode_packet(reader.rest()); !packet) return fail(std::move(packet).error());
   ++counters_.misdirected;
   return {};
+}
+
+peer_release remote_actors::release_of(const actor_node& node) const {
+  const auto peer = conversations_.find(node);
+  return peer != conversations_.end() ? peer->second.release : peer_release::unknown;
 }
 
 void remote_actors::count(const link_traffic& traffic) noexcept {
@@ -326,7 +345,7 @@ void remote_actors::handle_tick(instant now) {
       wake_at(entry.second.deadline);
       return false;
     }
-    terminate_all(entry.second.watchers);
+    move_watchers(entry.second.watchers, out_.terminated);
     return true;
   });
 }
@@ -539,7 +558,7 @@ void remote_actors::terminate_pending_before(const actor_node& node) {
   const auto first = pending_watches_.lower_bound({node.name, node_incarnation{0}});
   const auto last = pending_watches_.lower_bound(node);
   for (auto it = first; it != last; ++it) {
-    terminate_all(it->second.watchers);
+    move_watchers(it->second.watchers, out_.terminated);
   }
   pending_watches_.erase(first, last);
 }
@@ -547,7 +566,7 @@ void remote_actors::terminate_pending_before(const actor_node& node) {
 void remote_actors::terminate_watch(conversation& peer_state, const actor_key& key) {
   const auto found = peer_state.watches.find(key);
   if (found == peer_state.watches.end()) return;
-  terminate_all(found->second.watchers);
+  move_watchers(found->second.watchers, out_.terminated);
   peer_state.unconfirmed.erase(key);
   peer_state.watches.erase(found);
 }

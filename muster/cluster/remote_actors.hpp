@@ -99,6 +99,7 @@ class remote_actors {
   /// Offers a link to the member until it is known whether it has links.
   void offer_link(const actor_node& node, instant now);
   [[nodiscard]] result<void> handle_link_control(const actor_node& from, byte_view payload, instant now);
+  [[nodiscard]] peer_release release_of(const actor_node& node) const;
   void count(const link_traffic& traffic) noexcept;
 
   // --- from other nodes, and timers ---
@@ -135,6 +136,7 @@ class remote_actors {
     peer_kind kind;  ///< while it is unknown, only offers are sent
     bool is_offering{false};
     bool has_greeted{false};  ///< the peer
+    peer_release release{peer_release::unknown};
     bool is_reachable{true};
     std::uint64_t last_sequence{0};  ///< the number of the last payload sent
     std::uint64_t rounds{0};         ///< the number of rounds that this node has started
@@ -165,10 +167,6 @@ class remote_actors {
   void decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records = false);
   /// A packet comes here only if it is malformed, or for no current link. Its sender will repeat it.
   [[nodiscard]] result<void> reject_packet(byte_view payload);
-  template <typename Watchers>
-  void terminate_all(Watchers& watchers) {
-    for (auto& [key, watcher] : watchers) out_.terminated.push_back(std::move(watcher));
-  }
   void dispatch(conversations::iterator from, actor_message& message, instant now);
   void flush_inbox(conversations::iterator peer, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);

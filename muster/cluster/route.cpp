@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "muster/actor/cell.hpp"
+#include "muster/actor/rejection.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/link_arrivals.hpp"
 #include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/cluster/old_route.hpp"
 #include "muster/cluster/request_heading.hpp"
 
@@ -33,6 +36,20 @@ bool has_room_for_arrival(const node_state& state, std::size_t frame_bytes) noex
   return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;
 }
 
+/// An old member cannot answer a guest, whether that sends a request itself or through this node.
+result<void> check_for_old_peer(const node_state& state, const peer_link& link,
+                                const actor_kernel::request_record* request) {
+  const bool is_for_guest = request != nullptr && request->origin && is_guest_name(request->origin->name);
+  if (!is_for_guest && !is_guest_name(link.settings().self.name)) return {};
+  const error cause{
+      errc::incompatible,
+      fmt::format("the member '{}' runs a release before 0.6.0, which serves no guests", link.settings().peer.name)};
+  if (request != nullptr) {
+    fail_request(*state.kernel.lock(), *request, cause, actor_kernel::request_fate::not_delivered);
+  }
+  return fail(cause);
+}
+
 bytes bytes_of(const outbound_message& message) {
   byte_writer writer;
   writer.reserve(small_message_bytes);
@@ -55,17 +72,39 @@ std::shared_ptr<peer_link> node_state::link_to(const actor_node& member) const {
   return link;
 }
 
+void node_state::configure(const actor_system& system, const options& settings,
+                           std::shared_ptr<const inbound_codecs> decoders) {
+  kernel = system.kernel();
+  codecs = std::move(decoders);
+  frame_bytes_max = settings.frame_bytes_max;
+  waiting_bytes_max = settings.waiting_bytes_max;
+  arrived_bytes_max = settings.arrived_bytes_max;
+  gossip_options = settings.gossip;
+  gossip_interval = settings.gossip.gossip_interval.count();
+  gossip_interval_max = std::max(gossip::options{}.gossip_interval, settings.membership.removed_horizon / 12);
+  urgent_frame_bytes_max = settings.membership.message_bytes_max + frame_overhead_bytes_max;
+}
+
+std::shared_ptr<peer_link> route::link_to(const actor_node& peer) const {
+  auto link = state_->link_to(peer);
+  if (!link && state_->gateway && is_guest_name(peer.name)) link = state_->gateway->link_to(peer);
+  return link;
+}
+
 bool route::has_room(const actor_address& to) const {
   // If the node cannot be reached, `tell` fails for another reason.
-  const auto link = state_->link_to(to.node);
+  const auto link = link_to(to.node);
   const auto outcome = link ? link->check_room(to) : peer_link::outcome::unreachable;
   if (outcome == peer_link::outcome::old_peer) return old_route::has_room(*state_, *link);
   return outcome != peer_link::outcome::full;
 }
 
 result<void> route::tell(const actor_address& to, const outbound_message& message) {
-  const auto link = state_->link_to(to.node);
+  const auto link = link_to(to.node);
   if (!link) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
+  if (link->release() == peer_release::old) {
+    if (auto allowed = check_for_old_peer(*state_, *link, message.request()); !allowed) return allowed;
+  }
   const auto encoded = message.encoded();
   const bytes written = encoded ? bytes{} : bytes_of(message);
   const byte_view content = encoded.value_or(written);
@@ -99,16 +138,21 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   return fail(errc::unavailable, "the node of {} cannot be reached now", to);
 }
 
-void route::watch(const death_watch& watcher) {
-  if (!state_->tell(node_input::remote_watch{watcher, /*is_wanted=*/true})) watcher.notify_terminated();
+bool route::set_watched(const death_watch& watcher, bool is_wanted) const {
+  const bool is_of_guest = state_->gateway && is_guest_name(watcher.target().node.name);
+  if (is_of_guest && is_wanted && !link_to(watcher.target().node)) return false;
+  node_input::remote_watch input{watcher, is_wanted};
+  return is_of_guest ? state_->gateway->tell(std::move(input)) : state_->tell(std::move(input));
 }
 
-void route::unwatch(const death_watch& watcher) {
-  (void)state_->tell(node_input::remote_watch{watcher, /*is_wanted=*/false});
+void route::watch(const death_watch& watcher) {
+  if (!set_watched(watcher, /*is_wanted=*/true)) watcher.notify_terminated();
 }
+
+void route::unwatch(const death_watch& watcher) { set_watched(watcher, /*is_wanted=*/false); }
 
 void route::stop(const actor_address& address, stop_when when) {
-  const auto link = state_->link_to(address.node);
+  const auto link = link_to(address.node);
   if (!link || address.path.size() > path_bytes_max) return;
   const std::array content{static_cast<std::uint8_t>(when)};
   if (link->send_notice({address.path, address.incarnation.value(), link_notice::stop}, content) ==
@@ -154,7 +198,7 @@ std::vector<node_input::urgent> node_state::take_urgent() {
 bool frame_receiver::handle_packet(byte_view frame, std::string_view authenticated_name) const {
   if (!is_link_frame(frame)) return false;
   const std::string_view sender = decode_frame(frame)->header.name;
-  if (!authenticated_name.empty() && authenticated_name != sender) return false;
+  if (!allows_name(authenticated_name, sender)) return false;
   const auto link = state_->link_to(std::string{sender});
   const auto content = link ? link->packet_in(frame) : std::nullopt;
   if (!content) return false;
@@ -166,7 +210,16 @@ bool frame_receiver::handle_packet(byte_view frame, std::string_view authenticat
 }
 
 void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {
+  handle_line_frame(/*line=*/{}, std::move(frame), authenticated_name);
+}
+
+void frame_receiver::handle_line_ended(std::string_view line, std::string_view /*reason*/) {
+  state_->gateway->handle_line_ended(line);
+}
+
+void frame_receiver::handle_line_frame(std::string_view line, bytes frame, std::string_view authenticated_name) {
   if (handle_packet(frame, authenticated_name)) return;
+  if (state_->gateway && state_->gateway->handle_frame(line, frame, authenticated_name)) return;
   const std::size_t size = frame.size();
   // The second byte of a frame is its `frame_header::layer`.
   const bool is_membership = size > 1 && frame[1] == static_cast<std::uint8_t>(channel::membership);
@@ -189,7 +242,7 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
       (void)state_->tell(node_input::frame_received{std::move(frame), std::move(name), std::move(queued_bytes)});
     }
   }
-  if (!is_accepted) state_->dropped_frames.fetch_add(1, std::memory_order_relaxed);
+  if (!is_accepted) state_->counts.dropped_frames.fetch_add(1, std::memory_order_relaxed);
 }
 
 bool frame_receiver::wants_pause_after(byte_view frame) const {

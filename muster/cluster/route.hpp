@@ -27,6 +27,11 @@ class route final : public remote_route {
   [[nodiscard]] const std::shared_ptr<node_state>& state() const noexcept { return state_; }
 
  private:
+  /// The link to a member or a guest, or null.
+  [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& peer) const;
+  /// Returns false if the watch's node is gone.
+  bool set_watched(const death_watch& watcher, bool is_wanted) const;
+
   const std::shared_ptr<node_state> state_;
 };
 
@@ -38,15 +43,18 @@ class frame_receiver final : public transport_receiver {
       : state_{std::move(state)}, arrivals_{std::move(incoming)} {}
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override;
+  void handle_line_frame(std::string_view line, bytes frame, std::string_view authenticated_name) override;
+  void handle_line_ended(std::string_view line, std::string_view reason) override;
   void handle_connection_lost(std::string_view address) override;
   void handle_connection_refused(std::string_view address) override;
   void handle_connection_accepted(std::string_view address) override;
   void handle_frame_lost(std::string_view address, const shared_frame& frame) override;
   [[nodiscard]] bool wants_pause_after(byte_view frame) const override;
 
- private:
   /// Returns false unless the frame is a valid packet of a current link. The node's core then says what is wrong.
   [[nodiscard]] bool handle_packet(byte_view frame, std::string_view authenticated_name) const;
+
+ private:
   void handle_connection_failed(std::string_view address, bool was_refused);
 
   const std::shared_ptr<node_state> state_;

@@ -24,7 +24,7 @@ TEST(frame_receiver, does_not_queue_empty_frames_without_a_bound) {
   state->arrived_bytes_max = 800;
   *state->arrived_bytes = 700;
   frame_receiver{state, nullptr}.handle_frame({}, "");
-  EXPECT_EQ(state->dropped_frames, 1U);
+  EXPECT_EQ(state->counts.dropped_frames, 1U);
 }
 
 }  // namespace

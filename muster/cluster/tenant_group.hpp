@@ -58,6 +58,7 @@ class tenant_group {
   // Only with an arbiter.
   void handle_lease_request(const std::string& tenant_path);
   void handle_answer(const result<arbiter::record>& answer);
+  [[nodiscard]] bool has_read_roster() const noexcept { return arbitration_->answered_call() != 0; }
   [[nodiscard]] arbitration::effects poll_arbitration() { return arbitration_->poll_effects(clock_.now()); }
 
  private:

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
@@ -44,6 +45,13 @@ class transport_receiver {
 
   /// `authenticated_name` is the name in the sender's certificate, or empty without one.
   virtual void handle_frame(bytes frame, std::string_view authenticated_name) = 0;
+  /// A frame has come on a *line*, the connection of a guest, which carries frames in both directions. `line` is the
+  /// address for answers.
+  virtual void handle_line_frame(std::string_view /*line*/, bytes frame, std::string_view authenticated_name) {
+    handle_frame(std::move(frame), authenticated_name);
+  }
+  /// A line has ended or could not be opened. `reason` is a phrase.
+  virtual void handle_line_ended(std::string_view /*line*/, std::string_view /*reason*/) {}
   /// A connection to this address broke without a graceful close, or an attempt to connect failed. A refused attempt is
   /// reported by `handle_connection_refused` instead.
   virtual void handle_connection_lost(std::string_view address) = 0;

@@ -16,7 +16,7 @@ void sender::add(const message& item, const ordering& order) {
   const std::size_t bytes_before = open_.size_bytes();
   open_.add(item);
   held_bytes_ += open_.size_bytes() - bytes_before;
-  if (open_.is_full()) seal();
+  if (open_.is_full() || (width_ == width::narrow && open_.count() == narrow_batch_messages_max)) seal();
 }
 
 bool sender::is_new_name(std::string_view name) { return !names_.contains(name) && names_.emplace(name).second; }
@@ -60,6 +60,7 @@ std::optional<packet> sender::poll_packet(instant now) {
     out.kind = held.kind;
     out.body = held.kind == body_kind::batch ? held.whole.content : held.piece;
     out.wants_ack = held.kind != body_kind::batch;  // `window_` needs the true delay
+    if (width_ == width::narrow && next_ - oldest_ >= narrow_packets_max / 2) out.wants_ack = true;
     never_sent_ = std::max(never_sent_, ++next_);
   } else if (owes_probe_ || owes_oldest_) {
     out.wants_ack = std::exchange(owes_probe_, false);
@@ -79,6 +80,7 @@ void sender::handle_not_sent(const packet& refused) noexcept {
 void sender::handle_ack(const acknowledgement& ack, instant now) {
   if (ack.epoch != epoch_ || ack.next > never_sent_) return;
   if (ack.is_forgotten) return give_up();
+  if (width_ == width::narrow && waits_since_) waits_since_ = now;  // the receiver may only be behind
   auto refused = ack.refusals.begin();
   while (oldest_ < ack.next) {
     std::vector<refusal> refusals;

@@ -32,9 +32,15 @@ class sender {
   /// A sender without an acknowledgement for this long asks the receiver what is missing.
   static constexpr duration probe_interval = std::chrono::milliseconds{200};
 
+  /// A narrow sender has few messages on their way, so that its receiver can slow it with `withhold_ack`.
+  enum class width : std::uint8_t { wide, narrow };
+  static constexpr std::size_t narrow_packets_max = 16;
+  static constexpr std::size_t narrow_batch_messages_max = 16;
+
   /// `epoch` must exceed those of all earlier senders between the same two incarnations, and 0. The sender gives up
   /// after `timeout` without progress.
-  sender(std::uint64_t epoch, duration timeout) noexcept : timeout_{timeout}, epoch_{epoch} {}
+  sender(std::uint64_t epoch, duration timeout, width line = width::wide) noexcept
+      : timeout_{timeout}, width_{line}, epoch_{epoch} {}
 
   /// The caller sets the bounds, with `held_bytes` and `held_count`.
   void add(const message& item, const ordering& order);
@@ -73,7 +79,9 @@ class sender {
     instant sent_at{};
   };
 
-  [[nodiscard]] bool may_send() const noexcept { return next_ - oldest_ < packets_in_flight_max; }
+  [[nodiscard]] bool may_send() const noexcept {
+    return next_ - oldest_ < (width_ == width::narrow ? narrow_packets_max : packets_in_flight_max);
+  }
   [[nodiscard]] bool has_unsent() const noexcept { return next_ - oldest_ < packets_.size(); }
   void seal();
   void queue_piece(instant now);
@@ -81,6 +89,7 @@ class sender {
   void add_loss(bulk_queue::batch lost, std::vector<refusal> refusals);
 
   duration timeout_;
+  width width_;
   std::uint64_t epoch_;
   std::uint64_t round_{1};
   std::uint64_t oldest_{0};      // the number of the first of `packets_`

@@ -1,7 +1,10 @@
 #include <algorithm>
+#include <functional>
+#include <set>
 #include <tuple>
 #include <utility>
 
+#include "muster/membership/message_codec.hpp"
 #include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
@@ -10,6 +13,7 @@ namespace {
 
 constexpr duration notice_interval = std::chrono::milliseconds{500};
 constexpr std::size_t leave_pings_max = 8;
+constexpr std::size_t farewells_max = 64;
 constexpr std::size_t rejoin_extra_seeds_max = 8;
 
 }  // namespace
@@ -156,7 +160,25 @@ void participant::protocol::handle_leave(instant now) {
     leave_unconfirmed_.push_back(table_.at(index).member);
   }
   announce_departure(self_, claim_state::left);
+
+  // A process that has not answered a `hello` yet may still admit us. The farewell follows on the same connection.
+  std::set<std::string> called;
+  for (const auto& [sequence, pending] : pending_hellos_) {
+    if (table_.find_address(pending.address) == none) called.insert(pending.address);
+  }
+  const message farewell{
+      .from = header_to(incarnation{}), .body = gossip{}, .news = {final_claim(*self_, claim_state::left)}};
+  for (const std::string& address : called) post(/*to=*/nullptr, address, traffic::bulk, encode(farewell));
+  // The pinged members may be about to leave too, and then pass nothing on. So a small cluster hears it at first hand.
+  table_.for_each([&](slot index) {
+    if (index == member_table::self || table_.size() > farewells_max || !is_eligible(index)) return;
+    send(table_.at(index).member, gossip{}, traffic::gossip, farewell.news.front());
+  });
+
   continue_leave();
+  // A member that has never heard of us does not know where to confirm.
+  const auto knows_us = [&](const member_ptr& member) { return table_.at(table_.find(*member)).knows_us; };
+  if (std::ranges::any_of(leave_unconfirmed_, knows_us)) std::erase_if(leave_unconfirmed_, std::not_fn(knows_us));
   run_timers();
 }
 
@@ -198,12 +220,11 @@ void participant::protocol::probe_unreachable() {
 void participant::protocol::decide_majority() {
   majority_deadline_ = instant_never;
   const std::size_t reachable = table_.reachable();
-  // A member whose process has ended is on no side.
   std::size_t unreachable = 0;
   bool loses_tie = false;
   const std::string_view own_lowest = lowest_reachable_address();
   table_.for_each([&](slot index) {
-    if (table_.at(index).state != claim_state::unreachable || majority_lease_->is_stopped(index)) return;
+    if (table_.at(index).state != claim_state::unreachable || majority_lease_->is_on_no_side(index)) return;
     ++unreachable;
     loses_tie = loses_tie || table_.at(index).member->address < own_lowest;
   });

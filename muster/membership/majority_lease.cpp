@@ -116,8 +116,15 @@ bool majority_lease::may_support(const member& asker, instant now) const {
          !votes_.must_withhold_support(asker, now);
 }
 
+bool majority_lease::is_on_no_side(slot index) const {
+  const voter& voter = voters_.at(index);
+  return voter.is_stopped ||
+         (voter.has_closed_port && !voter.has_answered && voter.member->incarnation > own_incarnation_);
+}
+
 std::size_t majority_lease::size_to_remember() const {
-  const auto running_count = std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_stopped; });
+  const auto running_count =
+      std::ranges::count_if(voters_, [&](const auto& entry) { return !is_on_no_side(entry.first); });
   return std::max(former_size_, 1 + static_cast<std::size_t>(running_count) + absent_voters_.size());
 }
 
@@ -142,7 +149,6 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   voter.is_established = !is_self_established_ && started_long_before_us(*member);
   // Assume that the new member supports us for the next third of a lease. That leaves time for its first answer.
   voter.supported_at = now - lease_ * 2 / 3;
-  stable_since_ = now;
   may_have_majority_ = true;
 }
 
@@ -181,7 +187,7 @@ void majority_lease::set_reachable(slot index, instant now) {
   voter& voter = voters_.at(index);
   voter.unreachable_since.reset();
   voter.is_silenced = false;
-  voter.is_stopped = voter.has_refused = false;
+  voter.is_stopped = voter.has_refused = voter.has_closed_port = false;
   voter.due_at = now;
   votes_.set_reachable(*voter.member, now);
 }
@@ -236,6 +242,13 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 
 // --- decisions ---
 
+instant majority_lease::established_at() const {
+  // Only the present members count, or jobs that come and go would keep the others newcomers for ever.
+  instant since = stable_since_;
+  for (const auto& [index, entry] : voters_) since = std::max(since, entry.added_at);
+  return since + majority_delay_;
+}
+
 void majority_lease::end_waiting_periods(instant now) {
   // After rejoining (`former_size_` is not 0), a member supports no one until it gets support itself. If all members
   // rejoined, they would wait for each other forever. So a member also stops waiting when it reaches more than half of
@@ -254,7 +267,7 @@ void majority_lease::end_waiting_periods(instant now) {
       });
   if (!is_stable) {
     stable_since_ = now;
-  } else if (stable_since_ + majority_delay_ <= now) {
+  } else if (established_at() <= now) {
     is_self_established_ = true;
     for (auto& [index, peer] : voters_) {
       peer.is_established = true;
@@ -336,7 +349,7 @@ void majority_lease::update_deadline(instant now) {
   if (!voters_.empty() && (!is_self_established_ || std::ranges::any_of(voters_, [](const auto& entry) {
         return !entry.second.is_established;
       }))) {
-    consider(std::max(stable_since_ + majority_delay_, now + retry_delay));
+    consider(std::max(established_at(), now + retry_delay));
   }
 }
 

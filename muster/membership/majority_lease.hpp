@@ -56,6 +56,12 @@ class majority_lease {
     return !voters_.at(index).is_stopped && !voters_.at(index).has_refused_early;
   }
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
+  /// The member's address has refused a connection, whether or not that is trusted.
+  void handle_closed_port(slot index) { voters_.at(index).has_closed_port = true; }
+  /// True if the member's process has ended, or probably ended during its join: it is younger than this participant,
+  /// has never answered, and its port is closed. Such a member forces no other one out of the cluster. But without
+  /// proof of its end, it still counts against serving until it is removed.
+  [[nodiscard]] bool is_on_no_side(slot index) const;
   /// Whether `update` has reported this member as silenced, and that still holds.
   [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
 
@@ -104,12 +110,13 @@ class majority_lease {
     member_ptr member;
     instant added_at;
     /// A member is a *newcomer* at first. It becomes *established* when the cluster has been stable for
-    /// `majority_delay_` (see `stable_since_`). While this participant is a newcomer itself, it also regards members
+    /// `majority_delay_` (see `established_at`). While this participant is a newcomer itself, it also regards members
     /// that started at least `head_start_min_` before it as established.
     bool is_established{false};
     bool says_established{false};
     bool has_answered{false};
     bool has_refused{false};  ///< `set_stopped` was called since it was last found reachable
+    bool has_closed_port{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
     std::vector<vote_request> unanswered;
@@ -153,6 +160,8 @@ class majority_lease {
   [[nodiscard]] duration retry_interval() const noexcept { return lease_ / 20; }
   /// Clears `former_size_` once enough members answer, and marks all members as established after a stable period.
   void end_waiting_periods(instant now);
+  /// When the present members become established, if none joins or fails until then.
+  [[nodiscard]] instant established_at() const;
   /// Whether to report this member as silenced now.
   [[nodiscard]] bool try_silence(voter& voter, instant now);
   /// The next time after `now` at which a vote expires.
@@ -168,7 +177,7 @@ class majority_lease {
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent_voter> absent_voters_;
   bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`
-  instant stable_since_;             // since this time no member has joined, and all have supported this participant
+  instant stable_since_;             // since this time all members have supported this participant
   bool serves_{true};
   // The size of the cluster before this process rejoined. Until it has found that cluster again and resets this to 0,
   // the participant neither serves nor supports others.

@@ -264,6 +264,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
   if (const slot index = table_.find_address(address); index != none && index != member_table::self &&
                                                        (table_.at(index).state != claim_state::unreachable ||
                                                         (majority_lease_ && majority_lease_->wants_refusal(index)))) {
+    if (majority_lease_) majority_lease_->handle_closed_port(index);
     start_probe(index, /*is_urgent=*/true);
     if (const auto found = probe_by_target_.find(table_.at(index).member.get()); found != probe_by_target_.end()) {
       const std::uint64_t sequence = found->second;

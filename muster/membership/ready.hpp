@@ -72,6 +72,8 @@ struct ready {
   /// This process has joined its cluster or started a new one. Reported once.
   bool joined{false};
   std::vector<join_refusal> refusals;
+  /// The members that have answered a call to join with their whole table.
+  std::vector<member_ptr> answered_seeds;
   /// With keep_majority: whether this process *serves*, that is, may do work that only one side of a split may do. Set
   /// only on a change; a participant starts out serving.
   std::optional<bool> serves;
@@ -94,7 +96,7 @@ struct ready {
   [[nodiscard]] bool ended() const noexcept { return left || rejoin || must_leave || replaced; }
   [[nodiscard]] bool empty() const noexcept {
     return messages.empty() && events.empty() && links.empty() && !members_changed && !joined && refusals.empty() &&
-           !serves && silenced.empty() && !ended();
+           answered_seeds.empty() && !serves && silenced.empty() && !ended();
   }
 };
 

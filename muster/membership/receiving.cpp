@@ -11,6 +11,14 @@ namespace {
 /// a `nack`.
 constexpr std::size_t relayed_probes_max = 1024;
 
+/// The claim with which the sender announces its own leave, or null.
+const claim* farewell_in(const message& message) {
+  if (message.news.empty()) return nullptr;
+  const claim& first = message.news.front();
+  const bool is_about_sender = first.name == message.from.name && first.incarnation == message.from.incarnation;
+  return is_about_sender && first.state == claim_state::left ? &first : nullptr;
+}
+
 }  // namespace
 
 void participant::protocol::receive(const message& message) {
@@ -33,6 +41,12 @@ void participant::protocol::receive(const message& message) {
   if (addressee.value() != 0 && addressee != self_->incarnation) {
     ++counters_.misdirected;
     return;
+  }
+  // A process that leaves during its join may not know us, and its farewell may overtake the news of its arrival.
+  if (const claim* const farewell = farewell_in(message);
+      farewell != nullptr && (addressee.value() == 0 || table_.find(from.name, from.incarnation) == none)) {
+    const bool is_news = departed_.find(from.name, from.incarnation) == nullptr;
+    if (is_news || addressee.value() == 0) return merge_claim(*farewell, claim_source::news);
   }
   if (addressee.value() == 0 && !std::holds_alternative<hello>(message.body)) {
     ++counters_.malformed;

@@ -287,6 +287,7 @@ void participant::protocol::handle_records(const message& message, const records
     // The received table may lack members that joined at the same moment, so compare tables soon.
     next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
   }
+  if (is_join && part.is_last) out_.answered_seeds.push_back(sender);
   if (part.bucket_count != 0) {  // the sender asks for some buckets of our table in return
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {

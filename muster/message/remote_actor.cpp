@@ -1,4 +1,5 @@
 #include "muster/message/remote_actor.hpp"
+#include "muster/cluster/node_names.hpp"
 
 #include <algorithm>
 
@@ -47,9 +48,8 @@ actor_address read_address(reader& from) {
   out.incarnation = actor_incarnation{from.u64()};
   out.node.name = from.string();
   out.node.incarnation = node_incarnation{from.u64()};
-  if (!from.failed() &&
-      (out.path.front() != '/' || out.path.size() > path_bytes_max || out.node.name.size() > node_name_bytes_max ||
-       !actor_kernel::check_name("a node", out.node.name))) {
+  if (!from.failed() && (out.path.front() != '/' || out.path.size() > path_bytes_max ||
+                         !cluster::check_node_name("a node", out.node.name, node_name_bytes_max))) {
     from.set_failed();
   }
   return from.failed() ? actor_address{} : out;

@@ -42,12 +42,13 @@ void connection::open(const std::shared_ptr<socket_context>& context, os::file_d
   });
 }
 
-// Frames go only to the listening side. Up to twice its limit, an oversized one does not cost the connection.
+// Frames go only to the listening side, or to a guest. Up to twice its limit, an oversized one does not cost the
+// connection.
 connection::connection(std::shared_ptr<socket_context> context, os::file_descriptor socket, connection_side side)
     : context_{std::move(context)},
       socket_{std::move(socket)},
       side_{side},
-      decoder_{side == connection_side::listening ? 2 * context_->frame_bytes_max : 0} {
+      decoder_{side == connection_side::listening || context_->is_guest ? 2 * context_->frame_bytes_max : 0} {
   if (context_->tls) tls_.emplace(context_->tls->current(), socket_.get(), side);
 }
 

@@ -27,6 +27,9 @@ constexpr byte_view magic_and_versions{validate_header.data(), type_offset};
 
 /// Request id 0 (oneway), the object "node" without category and facet, the operation, mode 0, and no context.
 constexpr std::string_view request_target = "\0\0\0\0\4node\0\0\7deliver\0\0"sv;
+/// A header, request id 1, the same object, the operation, and empty parameters.
+constexpr std::string_view visit_request = "IceP\1\0\1\0\0\0\47\0\0\0\1\0\0\0\4node\0\0\5visit\0\0\6\0\0\0\1\1"sv;
+static_assert(visit_request.size() == visit_request[size_offset]);
 constexpr std::size_t parameters_offset = header_bytes + request_target.size();
 /// The parameters begin with their own size and their encoding, 1.1.
 constexpr std::size_t frame_size_offset = parameters_offset + 4 + 2;
@@ -79,6 +82,8 @@ bool decode_requests(request_form form, byte_view message, decoded_messages& out
 
 bool decode_message(byte_view message, decoded_messages& out) {
   const wire_type type{message[type_offset]};
+  out.has_reply = type == wire_type::reply;
+  if (std::ranges::equal(message, visit_message())) return out.has_visit = true;
   const bool has_body = type == wire_type::request || type == wire_type::batch;
   if (message[compression_offset] > 1 || (!has_body && message.size() != header_bytes)) return false;
   switch (type) {
@@ -95,6 +100,10 @@ bool decode_message(byte_view message, decoded_messages& out) {
 }  // namespace
 
 byte_view validate_message() noexcept { return validate_header; }
+
+byte_view visit_message() noexcept {
+  return {reinterpret_cast<const std::uint8_t*>(visit_request.data()), visit_request.size()};
+}
 
 byte_view close_message() noexcept { return close_header; }
 

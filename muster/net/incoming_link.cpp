@@ -1,4 +1,5 @@
 #include "muster/net/incoming_link.hpp"
+#include "muster/net/line.hpp"
 
 #include <chrono>
 #include <utility>
@@ -42,6 +43,7 @@ void incoming_link::await_input_locked() {
 
 void incoming_link::handle_input() {
   decoded_messages input;
+  std::unique_ptr<connection> visited;
   {
     const std::lock_guard lock{mutex_};
     if (!connection_) return;
@@ -51,7 +53,12 @@ void incoming_link::handle_input() {
       write_replies();
       if (replies_.empty() && is_read_by_pool_) context_->loop.forget(connection_->socket());
     }
+    if (input.has_visit && connection_ && !is_unnamed_) {
+      visited = std::move(connection_);
+      drop();
+    }
   }
+  if (visited) return line::adopt(context_, std::move(visited), std::move(input.frames));
   std::erase_if(input.frames, [&](const bytes& frame) {
     const bool is_oversized = frame.size() > context_->frame_bytes_max;
     if (is_oversized) ++context_->counters.oversized;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "muster/cluster/node_names.hpp"
 #include "muster/net/sockets.hpp"
 
 namespace muster::net {
@@ -61,6 +62,17 @@ bool receiver_gate::handle_frames(std::vector<bytes> frames, std::string_view au
     for (bytes& frame : frames) receiver.handle_frame(std::move(frame), authenticated_name);
   });
   return wants_pause;
+}
+
+void receiver_gate::handle_line_frames(std::string_view line, std::vector<bytes> frames,
+                                       std::string_view authenticated_name) const {
+  with_receiver([&](cluster::transport_receiver& receiver) {
+    for (bytes& frame : frames) receiver.handle_line_frame(line, std::move(frame), authenticated_name);
+  });
+}
+
+void receiver_gate::handle_line_ended(std::string_view line, std::string_view reason) const {
+  with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_line_ended(line, reason); });
 }
 
 void receiver_gate::handle_connection_lost(std::string_view address) const {
@@ -132,7 +144,7 @@ bool link_context::is_somebody_else(const std::string& address, bool is_this_pro
     report_own_address(address, expected);
     return true;
   }
-  const bool is_misnamed = is_secure && peer_name != expected;
+  const bool is_misnamed = is_secure && peer_name != cluster::stem_of(expected);
   if (is_misnamed) report_misnamed(address, peer_name, expected);
   return is_misnamed;
 }

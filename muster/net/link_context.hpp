@@ -37,6 +37,8 @@ class receiver_gate {
   void handle_frame(bytes content, std::string_view authenticated_name) const;
   /// Passes the frames of one connection. Returns `transport_receiver::wants_pause_after` for the last.
   [[nodiscard]] bool handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const;
+  void handle_line_frames(std::string_view line, std::vector<bytes> frames, std::string_view authenticated_name) const;
+  void handle_line_ended(std::string_view line, std::string_view reason) const;
   void handle_connection_lost(std::string_view address) const;
   void handle_connection_refused(std::string_view address) const;
   void handle_connection_accepted(std::string_view address) const;

@@ -2,12 +2,15 @@
 
 #include <memory>
 
+#include "muster/actor/guarded.hpp"
 #include "muster/net/event_loop.hpp"
 #include "muster/net/link_context.hpp"
 #include "muster/net/tls_files.hpp"
 #include "muster/os/socket_poller.hpp"
 
 namespace muster::net {
+
+class line;
 
 /// What the parts of a `socket_transport` share. A part lives as long as one of its callbacks waits in `loop` or
 /// `poller`, and it keeps this object alive. Internal to this folder.
@@ -18,6 +21,9 @@ struct socket_context : link_context {
   std::size_t in_flight_bytes_max{0};
   std::unique_ptr<tls_files> tls;             ///< null without TLS
   std::shared_ptr<os::socket_poller> poller;  ///< if null, `loop` reads the frames
+  bool is_guest{false};
+  std::atomic<std::uint64_t> adopted_lines{0};
+  actor_kernel::guarded<std::unordered_map<std::string, std::weak_ptr<line>>> lines;  ///< the open ones, by address
   event_loop loop;
 };
 

@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "muster/net/line.hpp"
 #include "muster/net/listener.hpp"
 #include "muster/net/outgoing_link.hpp"
 
@@ -27,6 +28,10 @@ class socket_transport final : public counting_transport {
 
   result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override {
     if (std::exchange(has_started_, true)) return fail(errc::already_exists, "the transport has already started");
+    if (options_.is_guest) {
+      context_->receiver.open(std::move(receiver));
+      return std::string{};
+    }
     auto endpoints = config::parse_endpoints(options_.listen).value();
     for (auto& endpoint : endpoints) {
       if (!endpoint.host) endpoint.host = config::value_of(options_.properties, "Ice.Default.Host");
@@ -55,6 +60,8 @@ class socket_transport final : public counting_transport {
     lock.unlock();
     for (const auto& [address, links] : peers) for_each_link(address, &outgoing_link::close);
     listener_->close();
+    for (const auto& [address, open] : context_->lines.with([](const auto& lines) { return lines; }))
+      disconnect(address);
   }
 
   send_outcome send(const std::string& address, cluster::channel channel, const cluster::shared_frame& frame) override {
@@ -68,6 +75,11 @@ class socket_transport final : public counting_transport {
       ++context_->counters.oversized;
       return send_outcome::refused;
     }
+    if (line::is_meant(*context_, address)) {
+      auto open = line::find(*context_, address);
+      if (!open && options_.is_guest && !context_->is_stopped) open = line::open(context_, address);
+      return open ? open->send(frame) : send_outcome::accepted;
+    }
     const auto link = find_or_make(address, channel);
     return link ? link->enqueue(frame) : send_outcome::accepted;  // a retry would not help
   }
@@ -79,14 +91,18 @@ class socket_transport final : public counting_transport {
     return net::has_room(in_flight_bytes(address, channel), frame_bytes, options_.in_flight_bytes_max);
   }
   std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const override {
-    const auto link = find(address, channel);
-    return link ? link->in_flight_bytes() : 0;
+    if (const auto link = find(address, channel)) return link->in_flight_bytes();
+    const auto open = line::find(*context_, address);
+    return open ? open->in_flight_bytes() : 0;
   }
 
   void connect(const std::string& address, cluster::channel channel) override {
     if (const auto link = find_or_make(address, channel)) link->connect();
   }
-  void disconnect(const std::string& address) override { for_each_link(address, &outgoing_link::disconnect); }
+  void disconnect(const std::string& address) override {
+    for_each_link(address, &outgoing_link::disconnect);
+    if (const auto open = line::find(*context_, address)) open->close();
+  }
   void expect(const std::string& address, std::string_view name) override {
     context_->expect(address, name);
     for_each_link(address, &outgoing_link::check_expected_node);
@@ -162,11 +178,15 @@ std::optional<std::string> setting_that_needs_ice(const transport_options& optio
 result<std::shared_ptr<counting_transport>> make_socket_transport(transport_options options, event_log& log,
                                                                   std::shared_ptr<os::socket_poller> poller) {
   if (const auto setting = setting_that_needs_ice(options)) {
+    if (options.is_guest) {
+      return fail(errc::invalid_argument, "{} needs Ice's transport, which a guest lacks", *setting);
+    }
     return fail(errc::invalid_argument, "{} needs Ice; remove it, or link muster::runtime, not muster::actors",
                 *setting);
   }
   if (auto valid = check(options); !valid) return fail(std::move(valid).error());
   auto context = std::make_shared<socket_context>(log, options.now);
+  context->is_guest = options.is_guest;
   context->is_secure = uses_tls(options);
   context->frame_bytes_max = options.frame_bytes_max;
   context->in_flight_bytes_max = options.in_flight_bytes_max;

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <sys/resource.h>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -110,6 +111,11 @@ void prefer_version_4(std::vector<std::string>& hosts) {
   std::ranges::copy_if(hosts, std::back_inserter(last), is_version_6);
   std::erase_if(hosts, is_version_6);
   hosts.insert(hosts.end(), last.begin(), last.end());
+}
+
+std::size_t sockets_max() noexcept {
+  rlimit files{};
+  return ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur : RLIM_INFINITY;
 }
 
 }  // namespace muster::net

@@ -37,4 +37,7 @@ inline constexpr std::chrono::milliseconds accept_pause{100};
 /// Puts IPv4 addresses first, and otherwise keeps the order.
 void prefer_version_4(std::vector<std::string>& hosts);
 
+/// How many sockets and files this process may have open.
+[[nodiscard]] std::size_t sockets_max() noexcept;
+
 }  // namespace muster::net

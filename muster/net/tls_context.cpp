@@ -5,6 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/pkcs12.h>
 
+#include "muster/net/tls_session.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::net {
@@ -100,6 +101,12 @@ std::string certificate_text(const tls_context& context) {
   std::string out(BIO_ctrl_pending(memory.get()), '\0');
   BIO_read(memory.get(), out.data(), static_cast<int>(out.size()));
   return out;
+}
+
+result<std::string> own_certificate_name(const config::property_map& properties) {
+  const auto context = make_tls_context(properties, tls_use::https);
+  if (!context) return fail(context.error());
+  return node_name_in(SSL_CTX_get0_certificate(context->get()));
 }
 
 std::string take_tls_error() {

@@ -32,6 +32,9 @@ inline constexpr std::array<std::string_view, 6> tls_properties{
 /// Returns the context's own certificate as PEM.
 [[nodiscard]] std::string certificate_text(const tls_context& context);
 
+/// The name that peers read in this node's certificate. Fails like `make_tls_context`.
+[[nodiscard]] result<std::string> own_certificate_name(const config::property_map& properties);
+
 /// Returns the first reason in this thread's queue of OpenSSL errors, and clears the queue.
 [[nodiscard]] std::string take_tls_error();
 

@@ -35,6 +35,8 @@ struct transport_options {
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};
   std::function<instant()> now{};  ///< the steady clock; required
+  /// The transport opens lines, and does not listen. `listen` only says whether it uses TLS.
+  bool is_guest{false};
 };
 
 /// Totals since the transport started.

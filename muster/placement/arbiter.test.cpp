@@ -73,6 +73,16 @@ class arbitrated_hosts : public hosts {
   const std::shared_ptr<queued_arbiter> arbiter_{std::make_shared<queued_arbiter>()};
 };
 
+TEST_F(arbitrated_hosts, are_ready_from_the_first_answer_of_the_arbiter_on) {
+  found(1);
+  start_sender("B");
+  nodes_.run(seconds{30});
+  EXPECT_EQ(nodes_.at("A").handle->why_not_ready(), "");
+  EXPECT_EQ(nodes_.at("B").handle->why_not_ready(), "it has not reached its arbiter yet");
+  run(milliseconds{10});
+  EXPECT_EQ(nodes_.at("B").handle->why_not_ready(), "");
+}
+
 TEST_F(arbitrated_hosts, a_cluster_that_formed_apart_waits_until_the_first_is_gone) {
   found(1);
   seeds_ = {"B"};

@@ -204,17 +204,21 @@ dispatcher::attempt dispatcher::deliver(state& locked, const key_endpoint& to, e
 dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& node, std::string_view key,
                                              erased_message& item, byte_view encoded) const {
   const auto cluster_route = setup_.kernel->route();
-  // A request that its caller has withdrawn expires at the next flush.
-  if (cluster_route == nullptr || (item.request && !item.request->try_take())) return std::nullopt;
+  if (cluster_route == nullptr) return std::nullopt;
   locked.recipient.node = node;
   locked.recipient.path.assign(setup_.path).append(1, '/').append(key);
   locked.recipient.incarnation = any_incarnation;
+  // A guest must not flood the owner. It slows down while its messages wait here.
+  if (item.is_from_guest() && !cluster_route->has_room(locked.recipient)) return std::nullopt;
+  // A request that its caller has withdrawn expires at the next flush.
+  if (item.request && !item.request->try_take()) return std::nullopt;
   const auto outcome = cluster_route->tell(locked.recipient, encoded_message{item, encoded});
   if (outcome) {
     item.handle_sent();
     return tell_outcome::accepted;
   }
   if (outcome.error().code == errc::invalid_argument) return tell_outcome::too_large;
+  if (outcome.error().code == errc::incompatible) return tell_outcome::unsendable;
   if (may_expire(item)) item.request->mark_waiting();
   return std::nullopt;  // the node is unreachable, or its send queue is full
 }

@@ -24,8 +24,9 @@ class erased_message : public actor_kernel::envelope {
   /// Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
-  /// True if it has come from another node.
+  /// True if it has come from another member, which has routed it. A guest's messages count as this node's own.
   [[nodiscard]] virtual bool is_forwarded() const noexcept { return false; }
+  [[nodiscard]] virtual bool is_from_guest() const noexcept { return false; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
   /// function is not a constructor argument, because the message's sender does not know the actor's type.
   void set_deliver_function(deliver_function function) noexcept { deliver_function_ = function; }

@@ -22,7 +22,8 @@ std::string path_of_key(std::string_view parent, std::string_view key) {
 struct routed_bytes final : erased_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return decoded_type; }
   [[nodiscard]] bool has_credit() const noexcept override { return message->has_credit(); }
-  [[nodiscard]] bool is_forwarded() const noexcept override { return true; }
+  [[nodiscard]] bool is_forwarded() const noexcept override { return !is_from_guest(); }
+  [[nodiscard]] bool is_from_guest() const noexcept override { return message->is_from_guest(); }
   void write(byte_writer& into) override { into.raw(message->content()); }
   void handle_sent() noexcept override { message->handle_passed_on(); }
   void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message, to); }

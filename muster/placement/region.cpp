@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/placement/guest_region.hpp"
 #include "muster/placement/region_actor.hpp"
 
 namespace muster::placement {
@@ -37,8 +38,15 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
       system.kernel()->instruments().figures.of(is_singleton ? work_kind::singleton : work_kind::entities, name);
   dispatcher_ = std::make_shared<dispatcher>(region_setup{
       system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types, &figures});
-  const auto new_actor = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
-  actor_ = new_actor;
+  const spawn_options as_brief{.name = actor_name, .is_brief = true};
+  actor_ref<cluster::tenant_news> new_actor;
+  if (cluster_node->is_guest()) {
+    new_actor = system.spawn_system<guest_region>(as_brief, dispatcher_);
+  } else {
+    const auto of_member = system.spawn_system<region_actor>(as_brief, dispatcher_);
+    new_actor = of_member;
+    actor_ = of_member;
+  }
   // Let the dispatcher resolve the paths below the region's own, such as "/system/entities/cart/42".
   system.kernel()->add_mount(new_actor.path() + '/', dispatcher_);
   cluster_node->add_tenant(new_actor, [weak = std::weak_ptr{dispatcher_}] {
@@ -48,6 +56,10 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
 }
 
 void region::host(host_request request) const {
+  if (!actor_) {
+    throw refused{
+        {errc::unsupported, fmt::format("a guest cannot host '{}'; only a member can", dispatcher_->setup().name)}};
+  }
   if (was_host_called_->exchange(true)) {
     throw refused{{errc::already_exists, fmt::format("this node already hosts '{}'", dispatcher_->setup().name)}};
   }

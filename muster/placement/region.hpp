@@ -66,7 +66,7 @@ class region {
   [[nodiscard]] bool try_send_away(std::string_view key, erased_message& item) const;
 
   std::shared_ptr<dispatcher> dispatcher_;
-  actor_ref<host_request> actor_;
+  actor_ref<host_request> actor_;  // null on a guest
   std::shared_ptr<std::atomic<bool>> was_host_called_;
 };
 

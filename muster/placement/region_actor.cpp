@@ -58,6 +58,7 @@ void region_actor::receive(context& self, region_message input) {
 
 void region_actor::handle(context& self, cluster::tenant_news& update) {
   update_host_conditions(self, update);
+  view_ = update.members->view;
   // `silenced` are the unreachable members whose actors this node may take over.
   core_.handle_members(*update.members, update.silenced, update.possible_owners);
   if (update.lease != lease_) {
@@ -107,7 +108,7 @@ void region_actor::begin_handover(context& self) {
 
 void region_actor::advance_departure(context& self) {
   using refusal = dispatcher::refusal;
-  const bool lacks_successor = !core_.has_other_hosts();
+  const bool lacks_successor = !core_.has_other_hosts() && view_ != cluster::view_state::gathering;
   if (lacks_successor && (has_factory_ || core_.has_claiming_peers())) begin_settling(self);
   if (!has_factory_ || !core_.is_needed_by_peers()) begin_handover(self);
 
@@ -132,7 +133,7 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   request_lease_ = has_enough_members ? update.request_lease : nullptr;
   node_obstacle_ = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
   const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
-  const bool is_first_update = !std::exchange(has_had_update_, true);
+  const bool is_first_update = !view_;
   if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving()) {
     self.write(
         event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
@@ -307,7 +308,10 @@ void region_actor::warn_of_obstacle(context& self) {
 
 bool region_actor::has_handed_over() const {
   // If another node can take over the actors, the messages that wait on this node must be sent before this node leaves.
-  const bool has_sent_all = dispatcher_->waiting_count() == 0 || !core_.has_other_hosts();
+  // A node that has just started may not have heard of that node yet.
+  const bool may_have_host =
+      core_.has_other_hosts() || view_ == cluster::view_state::gathering || !core_.is_confirmed();
+  const bool has_sent_all = dispatcher_->waiting_count() == 0 || !may_have_host;
   return has_sent_all && (!has_factory_ || (!core_.has_claims() && core_.is_confirmed()));
 }
 

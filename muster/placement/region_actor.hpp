@@ -91,8 +91,8 @@ class region_actor final : public actor<region_message> {
   // Set while this node leaves the singleton to other hosts. It offers again when none is left, and not before this
   // time.
   std::optional<instant> stands_aside_until_;
-  bool has_had_update_{false};
-  bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
+  std::optional<cluster::view_state> view_;  // from the last `tenant_news`
+  bool has_quorum_{true};                    // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   departure departure_{departure::none};

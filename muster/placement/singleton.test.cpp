@@ -87,6 +87,7 @@ TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_parti
   nodes_.settings.membership.keep_majority = true;
   seeds_ = {"A", "B", "C"};
   start_hosts({"A", "B", "C"});
+  singleton_history_.starts = 0;  // a younger host may have been admitted first
   nodes_.split({"A"});
   for (const char* name : {"B", "C"}) nodes_.kill(name, /*quietly=*/true);
   // Unlike `start_hosts`, this lets no time pass between the two starts.
@@ -95,7 +96,7 @@ TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_parti
     host(name);
   }
   nodes_.run(seconds{5});
-  EXPECT_EQ(singleton_history_.starts, 2U);
+  EXPECT_EQ(singleton_history_.starts, 1U);
   EXPECT_EQ(singleton_history_.concurrent_max, 1U);
 }
 
@@ -103,6 +104,7 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   nodes_.settings.membership.keep_majority = true;
   seeds_ = {"A", "B", "C"};
   start_hosts({"A", "B", "C"});
+  singleton_history_.orderly_stops = 0;
   for (const char* name : {"B", "C"}) {
     nodes_.leave(name);
     nodes_.run(seconds{1});

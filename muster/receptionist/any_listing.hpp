@@ -33,8 +33,11 @@ class any_listing {
   };
 
   any_listing() noexcept = default;
-  any_listing(const any_key& listed_key, receptionist::snapshot_ptr rows) : key{listed_key}, rows_{std::move(rows)} {}
+  any_listing(const any_key& listed_key, receptionist::snapshot_ptr rows, bool is_whole = true)
+      : key{listed_key}, rows_{std::move(rows)}, is_complete_{is_whole} {}
 
+  /// See `listing::is_complete`.
+  [[nodiscard]] bool is_complete() const noexcept { return is_complete_; }
   [[nodiscard]] bool empty() const noexcept { return rows_ == nullptr; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_ ? rows_->size() : 0; }
   /// Builds the entries, ordered by node and then path. An actor that is registered with several types appears once for
@@ -45,13 +48,14 @@ class any_listing {
   /// logs and counts these mismatches.
   template <typename T>
   [[nodiscard]] listing<T> as() const {
-    return listing<T>{key, rows_};
+    return listing<T>{key, rows_, is_complete_};
   }
 
   any_key key;
 
  private:
   receptionist::snapshot_ptr rows_;
+  bool is_complete_{false};
 };
 
 namespace receptionist {

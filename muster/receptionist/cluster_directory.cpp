@@ -5,6 +5,7 @@
 
 #include "muster/actor/guarded.hpp"
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/readiness.hpp"
 
 namespace muster::receptionist {
 
@@ -52,7 +53,10 @@ class cluster_directory::listener final : public cluster::registration_observer 
     }
     if (news.closed) out.closed = directory_update::closing{news.closed->reason, news.closed->is_failure};
     out.reopened = news.reopened;
-    if (!out.changes.empty() || !out.reachability_changes.empty() || out.closed || out.reopened) notify(std::move(out));
+    out.view = news.view;
+    out.followed_keys = news.followed_keys;
+    const bool has_rows = !out.changes.empty() || !out.reachability_changes.empty();
+    if (has_rows || out.closed || out.reopened || out.view || !out.followed_keys.empty()) notify(std::move(out));
   }
 
   void notify(directory_update update) const {
@@ -88,6 +92,25 @@ bool cluster_directory::is_open() const {
   return phase != cluster::phase::leaving && phase != cluster::phase::ended;
 }
 
+cluster::view_state cluster_directory::begin_view() {
+  const auto members = node_->members();
+  const bool is_alone = members->members.size() == 1 && members->members.front().node == members->self;
+  if (is_alone && members->view != cluster::view_state::gathering) return members->view;
+  node_->readiness().await(cluster::readiness::need::listings);
+  return cluster::view_state::gathering;
+}
+
+void cluster_directory::handle_complete_view() { node_->readiness().meet(cluster::readiness::need::listings); }
+
+std::string cluster_directory::why_incomplete() const {
+  const auto members = node_->members();
+  if (!members->why_ended.empty()) return "it has had to leave its cluster: " + members->why_ended;
+  if (members->phase == cluster::phase::ended) return "it has left its cluster";
+  if (!members->why_no_gateway.empty()) return members->why_no_gateway;
+  if (members->phase == cluster::phase::joining || is_guest()) return "no seed has answered";
+  return members->serves ? "not all members have answered" : "it does not reach a majority of the members";
+}
+
 void cluster_directory::attach(std::function<void(directory_update)> on_update) {
   listener_->set_callback(std::make_shared<const std::function<void(directory_update)>>(std::move(on_update)));
   node_->post([observer = listener_](cluster::registrations& registrations) {
@@ -99,6 +122,7 @@ void cluster_directory::attach(std::function<void(directory_update)> on_update) 
 
 void cluster_directory::detach() {
   listener_->set_callback(nullptr);
+  handle_complete_view();  // the node must not wait for a receptionist that has stopped
   node_->post([observer = listener_](cluster::registrations& registrations) {
     registrations.stop_observing(*observer);
     registrations.withdraw_own();

@@ -38,6 +38,11 @@ class cluster_directory final : public directory {
   void remove(const gossip::shared_text& key, const gossip::entry& entry) override { registrar_.remove(key, entry); }
   /// True if the directory accepts registrations: the node is not leaving and has not ended.
   [[nodiscard]] bool is_open() const override;
+  [[nodiscard]] bool is_guest() const override { return node_->is_guest(); }
+  void follow(const gossip::shared_text& key) const override { node_->follow(key); }
+  [[nodiscard]] cluster::view_state begin_view() override;
+  void handle_complete_view() override;
+  [[nodiscard]] std::string why_incomplete() const override;
   /// Forgets the local registrations after the cluster has dropped them, so that they can be added again.
   void forget_own() override { registrar_.reset(); }
   void commit() override { registrar_.commit(); }

@@ -76,9 +76,10 @@ TEST(a_registration, reaches_all_subscribers_in_one_hop) {
   nodes.cluster.run(nodes.hop_time());
   for (const char* name : {"A", "B", "C"}) {
     const auto listings = nodes.take_listings(name);
-    ASSERT_EQ(listings.size(), 2U) << name;
-    EXPECT_TRUE(listings[0].refs.empty()) << name;
-    EXPECT_EQ(listings[1].refs.size(), 1U) << name;
+    ASSERT_EQ(listings.size(), 3U) << name;
+    EXPECT_FALSE(listings[0].is_complete()) << name;
+    EXPECT_TRUE(listings[1].is_complete() && listings[1].refs.empty()) << name;
+    EXPECT_EQ(listings[2].refs.size(), 1U) << name;
   }
 }
 

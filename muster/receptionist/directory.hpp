@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
+#include "muster/cluster/members.hpp"
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/ready.hpp"
 
@@ -55,6 +57,10 @@ struct directory_update {
   /// True if a closed directory accepts registrations again. The earlier local registrations are gone from the cluster;
   /// the receptionist calls `forget_own` and adds them again.
   bool reopened{false};
+  /// Holds once the changes above are applied.
+  std::optional<cluster::view_state> view{};
+  /// On a guest: the keys that are now complete, or no longer are.
+  std::map<gossip::shared_text, bool> followed_keys{};
 };
 
 /// The interface to the registrations of all nodes. The receptionist adds and removes local registrations, and hears
@@ -97,6 +103,15 @@ class directory {
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// True if the directory accepts registrations now. It can become true before `directory_update::reopened` arrives.
   [[nodiscard]] virtual bool is_open() const { return true; }
+  /// A guest registers nothing, and learns the registrations of a key only after `follow`. Any thread may call these.
+  [[nodiscard]] virtual bool is_guest() const { return false; }
+  virtual void follow(const gossip::shared_text& /*key*/) const {}
+  /// What the listings are worth before the first update. It is called once, before `attach`.
+  [[nodiscard]] virtual cluster::view_state begin_view() { return cluster::view_state::complete; }
+  /// The receptionist has published complete listings.
+  virtual void handle_complete_view() {}
+  /// Why the listings are not complete, as a phrase. Any thread may call it.
+  [[nodiscard]] virtual std::string why_incomplete() const { return {}; }
   /// Forgets the local registrations, so that the receptionist can add them again (see `directory_update::reopened`).
   virtual void forget_own() {}
   /// Sends the additions and removals made since the last call. The receptionist calls it before it notifies local

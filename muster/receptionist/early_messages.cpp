@@ -1,89 +1,192 @@
 #include "muster/receptionist/early_messages.hpp"
 
+#include <algorithm>
+#include <list>
+#include <set>
+#include <utility>
+
+#include "muster/actor/callback_answer.hpp"
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/trace.hpp"
 #include "muster/receptionist/routed_ask.hpp"
 
 namespace muster::receptionist {
 
+/// The kept messages of one target. It closes when the last has gone.
+class early_messages::queue {
+ public:
+  struct message {
+    task send_to_one{};
+    copy_sender send_copy{};  ///< set instead of `send_to_one`
+    if_none rule{};
+    bool has_receiver{false};
+    actor_kernel::trace_ptr trace{actor_kernel::trace_here()};
+  };
+
+  /// Returns false if another message has opened the queue already.
+  bool open(early_messages& owner, std::shared_ptr<const target> to) {
+    if (std::exchange(owner_, &owner) != nullptr) return false;
+    target_ = std::move(to);
+    return true;
+  }
+  [[nodiscard]] bool is_closed() const noexcept { return owner_ != nullptr && target_ == nullptr; }
+
+  void add(message kept) {
+    // A timer that tells an absent service must not hold up a stop again and again.
+    const bool is_too_late = messages_.empty() && owner_->kernel_->is_settling() && kept.rule == if_none::waits;
+    if (is_too_late) kept.rule = if_none::gives_up;
+    if (!owner_->has_room()) return target_->publish_unrouted();
+    ++owner_->count_;
+    awaits_receiver_ = awaits_receiver_ || !kept.send_copy;
+    awaits_listing_ = awaits_listing_ || kept.rule != if_none::waits;
+    messages_.push_back(std::move(kept));
+  }
+
+  /// Whether a message could leave the queue now.
+  [[nodiscard]] bool is_due() const {
+    return is_closed() || (awaits_listing_ && !target_->is_gathering()) ||
+           (awaits_receiver_ && !target_->receivers().empty());
+  }
+
+  /// Sends what can be sent. Returns the receivers, which have then got all kept copies.
+  std::vector<any_ref> advance(bool is_last_chance) {
+    if (target_ == nullptr) return {};
+    round now{.is_gathering = target_->is_gathering(), .is_last = is_last_chance};
+    std::vector<any_ref> receivers = target_->receivers();
+    now.has_receivers = !receivers.empty();
+    // A local actor that was missing before has registered after the message was sent.
+    for (const any_ref& receiver : receivers) {
+      const bool is_new = receiver.is_remote() && served_.emplace(receiver.address().node, receiver.path()).second;
+      if (is_new) now.newcomers.push_back(receiver);
+    }
+    if (now.is_gathering && !now.is_last && now.newcomers.empty() && !(awaits_receiver_ && now.has_receivers)) {
+      return receivers;
+    }
+    if (now.has_receivers) owner_->known_[target_->key.hash() % owner_->known_.size()] = target_->key.hash();
+    owner_->count_ -= messages_.remove_if([&](message& kept) { return try_finish(kept, now); });
+    awaits_receiver_ = awaits_receiver_ && !now.has_receivers;
+    awaits_listing_ = awaits_listing_ && now.is_gathering;
+    return receivers;
+  }
+
+  /// Returns true if the queue is closed.
+  bool flush(bool is_last_chance) {
+    advance(is_last_chance);
+    if (target_ == nullptr || !messages_.empty()) return is_closed();
+    owner_->queues_.with([&](queue_map& queues) { queues.erase({target_->key, &target_->type}); });
+    target_ = nullptr;
+    return true;
+  }
+
+ private:
+  struct round {
+    bool is_gathering{false};
+    bool is_last{false};
+    bool has_receivers{false};
+    std::vector<any_ref> newcomers{};
+  };
+
+  bool try_finish(message& kept, const round& now) const {
+    const trace_scope traced{kept.trace};
+    const bool may_wait = !now.is_last && (now.is_gathering || kept.rule == if_none::waits);
+    try {
+      if (!kept.send_copy) {
+        if (may_wait && !now.has_receivers) return false;
+        kept.send_to_one();
+        return true;
+      }
+      for (const any_ref& newcomer : now.newcomers) kept.send_copy(newcomer);
+      kept.has_receiver = kept.has_receiver || !now.newcomers.empty();
+      if (may_wait) return false;
+      if (!now.is_gathering && (kept.has_receiver || target_->may_drop())) return true;
+    } catch (...) {
+      // Its codec has thrown, and its sender has long returned.
+    }
+    target_->publish_unrouted();
+    return true;
+  }
+
+  early_messages* owner_{nullptr};
+  std::shared_ptr<const target> target_;
+  std::list<message> messages_;
+  std::set<std::pair<actor_node, std::string>> served_;  // without incarnations, which a path router learns late
+  bool awaits_receiver_{false};
+  bool awaits_listing_{false};
+};
+
 /// It waits as an ask does, so a node that stops waits for it too.
 class early_messages::waiter final : public routed_ask {
  public:
-  waiter(std::shared_ptr<early_messages> owner, service to, std::function<bool()> has_instance)
-      : routed_ask{owner->receptionist_.kernel(), wait_max, /*asker=*/nullptr},
-        owner_{std::move(owner)},
-        to_{std::move(to)},
-        has_instance_{std::move(has_instance)} {}
+  waiter(std::shared_ptr<early_messages> owner, std::shared_ptr<shared_queue> kept)
+      : routed_ask{owner->kernel_, wait_max, /*asker=*/nullptr}, owner_{std::move(owner)}, kept_{std::move(kept)} {}
 
  private:
   bool send(std::span<const refuser> /*refusers*/, duration /*timeout*/) override {
-    if (!has_instance_()) return false;
-    owner_->handle_instance(to_.key, *to_.type);
-    return true;
+    return kept_->with([](queue& locked) { return locked.flush(/*is_last_chance=*/false); });
   }
-  [[nodiscard]] bool has_routee() const override { return has_instance_(); }
+  [[nodiscard]] bool has_routee() const override {
+    return kept_->with([](const queue& locked) { return locked.is_due(); });
+  }
   [[nodiscard]] error no_actor_error() const override { return {}; }
   void give_up(error /*cause*/) override {
-    actor_kernel::run_callback(kernel_, [owner = owner_, to = to_] { owner->send_all(to); });
+    actor_kernel::run_callback(kernel_, [owner = owner_, kept = kept_] {
+      kept->with([](queue& locked) { locked.flush(/*is_last_chance=*/true); });
+    });
   }
 
   const std::shared_ptr<early_messages> owner_;
-  const service to_;
-  const std::function<bool()> has_instance_;
+  const std::shared_ptr<shared_queue> kept_;
 };
 
-bool early_messages::awaits_first_instance(const any_key& key) const noexcept {
-  return known_[key.hash() % known_.size()].load(std::memory_order_relaxed) != key.hash();
+void early_messages::with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change) {
+  const std::shared_ptr<const target> shared_target = std::move(to);
+  std::exception_ptr thrown;  // by the sender's codec; a new queue needs its waiter all the same
+  for (bool is_done = false; !is_done;) {
+    const auto kept = queues_.with([&](queue_map& queues) {
+      auto& found = queues[{shared_target->key, &shared_target->type}];
+      if (found == nullptr) found = std::make_shared<shared_queue>();
+      return found;
+    });
+    bool is_new = false;
+    kept->with([&](queue& locked) {
+      is_new = locked.open(*this, shared_target);
+      is_done = !locked.is_closed();
+      try {
+        if (is_done) change(locked);
+      } catch (...) {
+        thrown = std::current_exception();
+      }
+    });
+    if (is_new) std::make_shared<waiter>(shared_from_this(), kept)->attempt();
+  }
+  if (thrown) std::rethrow_exception(thrown);
 }
 
-void early_messages::keep(const service& to, task send, std::function<bool()> has_instance) {
-  enum class place : std::uint8_t { first, later, none };
-  const place found = queues_.with([&](queue_map& queues) {
-    // A timer that tells an absent service must not hold up a stop again and again.
-    if (count_ >= count_max || (receptionist_.kernel()->is_settling() && !queues.contains(to))) return place::none;
-    ++count_;
-    auto& kept = queues[to];
-    const bool is_first = kept == nullptr;
-    if (is_first) kept = std::make_shared<queue>();
-    kept->sends.push_back({std::move(send), actor_kernel::trace_here()});
-    return is_first ? place::first : place::later;
+void early_messages::keep_for_one(std::unique_ptr<const target> to, task send, if_none rule) {
+  with_queue(std::move(to), [&](queue& locked) { locked.add({.send_to_one = std::move(send), .rule = rule}); });
+}
+
+std::size_t early_messages::send_to_all(std::unique_ptr<const target> to, copy_sender send) {
+  std::size_t count = 0;
+  with_queue(std::move(to), [&](queue& locked) {
+    for (const any_ref& receiver : locked.advance(/*is_last_chance=*/false)) count += send(receiver) ? 1U : 0U;
+    locked.add({.send_copy = std::move(send), .rule = if_none::gives_up, .has_receiver = count != 0});
   });
-  if (found == place::none) receptionist_.publish_unrouted(*to.type);
-  if (found == place::first) std::make_shared<waiter>(shared_from_this(), to, std::move(has_instance))->attempt();
+  return count;
 }
 
-void early_messages::handle_instance(const any_key& key, const actor_kernel::message_type& type) {
-  if (awaits_first_instance(key)) known_[key.hash() % known_.size()].store(key.hash(), std::memory_order_relaxed);
-  if (count_ != 0) send_all({key, &type});
-}
-
-void early_messages::send_all(const service& to) {
+void early_messages::handle_receiver(const any_key& key, const actor_kernel::message_type& type) {
+  if (!has_had_receiver(key)) known_[key.hash() % known_.size()].store(key.hash(), std::memory_order_relaxed);
+  if (count_ == 0) return;
   const auto kept = queues_.with([&](const queue_map& queues) {
-    const auto found = queues.find(to);
+    const auto found = queues.find({key, &type});
     return found != queues.end() ? found->second : nullptr;
   });
-  if (kept == nullptr) return;
-  const auto take_next = [&](queue_map& queues) -> kept_message {
-    if (!kept->sends.empty()) {
-      kept_message next = std::move(kept->sends.front());
-      kept->sends.pop_front();
-      return next;
-    }
-    if (const auto found = queues.find(to); found != queues.end() && found->second == kept) queues.erase(found);
-    return {};
-  };
-  kept->sending.with([&](std::monostate) {
-    while (true) {
-      kept_message next = queues_.with(take_next);
-      if (!next.send) return;
-      const trace_scope traced{std::move(next.trace)};
-      try {
-        next.send();
-      } catch (...) {
-        receptionist_.publish_unrouted(*to.type);  // its codec has thrown, and its sender has long returned
-      }
-      --count_;
-    }
-  });
+  if (kept != nullptr) kept->with([](queue& locked) { locked.flush(/*is_last_chance=*/false); });
+}
+
+bool early_messages::has_had_receiver(const any_key& key) const noexcept {
+  return known_[key.hash() % known_.size()].load(std::memory_order_relaxed) == key.hash();
 }
 
 }  // namespace muster::receptionist

@@ -2,58 +2,79 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
-#include <utility>
+#include <vector>
 
+#include "muster/actor/actor_ref.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/base/instant.hpp"
 #include "muster/base/task.hpp"
-#include "muster/receptionist/receptionist.hpp"
+#include "muster/receptionist/service_key.hpp"
 
 namespace muster::receptionist {
 
-/// The messages that `service(key).tell` keeps until the key's first instance is known. Any thread may use it.
+/// The messages that routers and topics keep for receivers that this node does not know yet. Each receiver gets the
+/// messages of one target in their order. Any thread may use it.
 class early_messages : public std::enable_shared_from_this<early_messages> {
  public:
-  static constexpr std::size_t count_max = 10'000;  ///< of all keys together
+  static constexpr std::size_t count_max = 10'000;  ///< of all targets together
   static constexpr duration wait_max = std::chrono::seconds{5};
 
-  struct service {
-    any_key key;
-    const actor_kernel::message_type* type{nullptr};
-    friend auto operator<=>(const service&, const service&) = default;
+  /// A router or a topic. Its functions are called on any thread.
+  class target {
+   public:
+    target(any_key target_key, const actor_kernel::message_type& sent_type) noexcept
+        : key{std::move(target_key)}, type{sent_type} {}
+    target(const target&) = delete;
+    target& operator=(const target&) = delete;
+    virtual ~target() = default;
+
+    /// Whether `receivers` may lack some that are registered already.
+    [[nodiscard]] virtual bool is_gathering() const = 0;
+    /// Whether a message that has found no receiver is no dead letter.
+    [[nodiscard]] virtual bool may_drop() const { return false; }
+    [[nodiscard]] virtual std::vector<any_ref> receivers() const = 0;
+    virtual void publish_unrouted() const = 0;
+
+    const any_key key;
+    const actor_kernel::message_type& type;
   };
 
-  explicit early_messages(handle services) noexcept : receptionist_{std::move(services)} {}
+  /// What becomes of a message if the complete listing is empty.
+  enum class if_none : std::uint8_t { gives_up, waits };
+  /// Sends a copy to the receiver. Returns whether that counts as sent.
+  using copy_sender = std::function<bool(const any_ref& receiver)>;
 
-  /// Whether a message that finds no instance should wait.
-  [[nodiscard]] bool awaits_first_instance(const any_key& key) const noexcept;
-  /// `send` must send the message, or make it a dead letter. `has_instance` is called on any thread.
-  void keep(const service& to, task send, std::function<bool()> has_instance);
-  /// The key has an instance. Call this before a message goes there: it sends those that were kept.
-  void handle_instance(const any_key& key, const actor_kernel::message_type& type);
+  explicit early_messages(std::shared_ptr<actor_kernel::kernel_state> kernel) noexcept : kernel_{std::move(kernel)} {}
+
+  /// Keeps a message until there is a receiver. `send` must send it, or make it a dead letter.
+  void keep_for_one(std::unique_ptr<const target> to, task send, if_none rule);
+  /// Sends a message to the known receivers, and keeps it for those of other nodes that become known during the
+  /// gathering. Returns the number of copies so far.
+  std::size_t send_to_all(std::unique_ptr<const target> to, copy_sender send);
+  /// Call this before a message goes to a receiver directly: it sends those that were kept.
+  void handle_receiver(const any_key& key, const actor_kernel::message_type& type);
+
+  [[nodiscard]] bool has_had_receiver(const any_key& key) const noexcept;
+  [[nodiscard]] bool has_room() const noexcept { return count_ < count_max; }
 
  private:
+  class queue;
   class waiter;
-  struct kept_message {
-    task send{};
-    actor_kernel::trace_ptr trace{};
-  };
-  struct queue {
-    std::deque<kept_message> sends;                 // under the lock of `queues_`
-    actor_kernel::guarded<std::monostate> sending;  // held while they are sent, so that no other message passes
-  };
-  using queue_map = std::map<service, std::shared_ptr<queue>>;
+  using shared_queue = actor_kernel::guarded<queue>;  // its lock is held during sends, so that no message passes
+  using queue_map = std::map<std::pair<any_key, const actor_kernel::message_type*>, std::shared_ptr<shared_queue>>;
 
-  void send_all(const service& to);
+  /// Calls `change` with the target's queue, which it makes if necessary.
+  void with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change);
 
-  const handle receptionist_;
-  actor_kernel::guarded<queue_map> queues_;
+  const std::shared_ptr<actor_kernel::kernel_state> kernel_;
+  actor_kernel::guarded<queue_map> queues_;  // a queue's lock is taken first
   std::atomic<std::size_t> count_{0};
-  /// The hashes of keys that have had an instance. A program may make a key for each customer, so keys share a place,
+  /// The hashes of keys that have had a receiver. A program may make a key for each customer, so keys share a place,
   /// and the messages of one that has lost its place wait once more.
   std::array<std::atomic<std::uint64_t>, 1024> known_{};
 };

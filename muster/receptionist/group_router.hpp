@@ -25,10 +25,9 @@ class group_router : public router<T, group_router<T>> {
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)}, receptionist_{std::move(services)}, key_{std::move(key)} {}
   /// Internal: for `service_host::service`.
-  group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy,
-               std::shared_ptr<receptionist::early_messages> early)
+  group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy, bool is_service)
       : group_router{std::move(services), std::move(key), std::move(strategy)} {
-    early_ = std::move(early);
+    is_service_ = is_service;
   }
 
   /// Returns the actors that the router currently chooses from.
@@ -42,25 +41,17 @@ class group_router : public router<T, group_router<T>> {
  private:
   friend base;
   void publish_unrouted() const { receptionist_.publish_unrouted(actor_kernel::type_of<T>); }
-  void handle_unrouted(T&& message) const {
-    if (!early_ || !early_->awaits_first_instance(key_)) return publish_unrouted();
-    group_router plain = *this;
-    plain.early_ = nullptr;
-    early_->keep(
-        {key_, &actor_kernel::type_of<T>},
-        [plain, kept = std::move(message)]() mutable { plain.tell(std::move(kept)); },
-        [plain] { return !plain.routees().view().empty(); });
-  }
-  void before_sending() const {
-    if (early_) early_->handle_instance(key_, actor_kernel::type_of<T>);
-  }
-  [[nodiscard]] tl::unexpected<error> no_actor_error() const {
-    return fail(errc::unavailable, "no reachable actor is registered under '{}'", key_.id());
-  }
+  [[nodiscard]] tl::unexpected<error> no_actor_error() const { return fail(receptionist_.no_actor_error(key_)); }
+
+  static constexpr bool keeps_early_messages = true;
+  [[nodiscard]] receptionist::early_messages& early() const noexcept { return receptionist_.early(); }
+  [[nodiscard]] const any_key& early_key() const noexcept { return key_; }
+  [[nodiscard]] bool is_gathering() const { return receptionist_.is_gathering(key_); }
+  [[nodiscard]] bool awaits_first_routee() const noexcept { return is_service_ && !early().has_had_receiver(key_); }
 
   receptionist::handle receptionist_;
   service_key<T> key_;
-  std::shared_ptr<receptionist::early_messages> early_;  // null unless this is a `service`
+  bool is_service_{false};
 };
 
 }  // namespace muster

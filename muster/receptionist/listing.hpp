@@ -50,8 +50,12 @@ class ref_list {
   }
 
  private:
+  template <typename>
+  friend struct listing;
+
   receptionist::snapshot_ptr rows_;  ///< one row for each registration under the key; null if there is none
   which selection_{which::all};
+  bool is_complete_{false};  // a further member of `listing` would break structured bindings
 };
 
 /// A snapshot of the actors that are registered under a key. It is immutable and cheap to copy, and any thread may use
@@ -67,14 +71,19 @@ struct listing {
   ref_list<T> all_refs;  ///< `refs`, plus the actors on unreachable nodes that are still in the cluster
 
   listing() noexcept = default;
-  listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows)
+  listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows, bool is_whole = true)
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
+    refs.is_complete_ = is_whole;
     // The listing omits actors that are registered with a type other than T. Log these mismatches here, because the
     // refs are built only if someone reads them. `is_mixed` means that the rows may differ in their types.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }
   }
+
+  /// True if this node has the key's registrations of all reachable members. Only then does an empty listing mean that
+  /// no actor is registered. It is false while the node joins, without a majority, and after the node has left.
+  [[nodiscard]] bool is_complete() const noexcept { return refs.is_complete_; }
 };
 
 namespace receptionist {

@@ -25,11 +25,12 @@ class listing_channel {
   listing_channel(const listing_channel&) = delete;
   listing_channel& operator=(const listing_channel&) = delete;
   virtual ~listing_channel() = default;
-  virtual void tell(const any_key& key, const snapshot_ptr& rows) const = 0;
+  virtual void tell(const any_key& key, const snapshot_ptr& rows, bool is_complete) const = 0;
   /// Sends a listing after the key's registrations have changed from `before` to `rows`. A subscriber to
   /// `listing<T>` sees only actors that are registered with type T. If those are unchanged, this sends nothing and
   /// returns false.
-  virtual bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const = 0;
+  virtual bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows,
+                           bool is_complete) const = 0;
 };
 
 /// Hides the C++ type of a listing, so that the receptionist, which is not a template, can send it.
@@ -38,7 +39,7 @@ class listing_sender {
   listing_sender(const listing_sender&) = delete;
   listing_sender& operator=(const listing_sender&) = delete;
 
-  virtual void tell(const any_ref& to, const any_key& key, const snapshot_ptr& rows) const = 0;
+  virtual void tell(const any_ref& to, const any_key& key, const snapshot_ptr& rows, bool is_complete) const = 0;
   [[nodiscard]] virtual std::unique_ptr<listing_channel> open_channel(const any_ref& to) const = 0;
   /// Sends a `subscribe_rejected`. Returns false if the subscriber does not accept that type.
   virtual bool reject(const any_ref& to, const any_key& key, rejection reason, std::size_t limit) const = 0;
@@ -61,8 +62,11 @@ template <typename Listing>
 class typed_channel final : public listing_channel {
  public:
   explicit typed_channel(actor_ref<Listing> to) : to_{std::move(to)} {}
-  void tell(const any_key& key, const snapshot_ptr& rows) const override { to_.tell(Listing{key, rows}); }
-  bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const override {
+  void tell(const any_key& key, const snapshot_ptr& rows, bool is_complete) const override {
+    to_.tell(Listing{key, rows, is_complete});
+  }
+  bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows,
+                   bool is_complete) const override {
     // Only a `listing<T>` can skip a change. An `any_listing` shows the actors of every message type.
     if constexpr (requires { typename decltype(Listing::key)::message_type; }) {
       using requested_type = typename decltype(Listing::key)::message_type;
@@ -72,7 +76,7 @@ class typed_channel final : public listing_channel {
         return false;
       }
     }
-    tell(key, rows);
+    tell(key, rows, is_complete);
     return true;
   }
 
@@ -86,8 +90,8 @@ class typed_sender final : public listing_sender {  // NOLINT(cppcoreguidelines-
  public:
   constexpr typed_sender() = default;
 
-  void tell(const any_ref& to, const any_key& key, const snapshot_ptr& rows) const override {
-    ref_for<Listing>(to).tell(Listing{key, rows});
+  void tell(const any_ref& to, const any_key& key, const snapshot_ptr& rows, bool is_complete) const override {
+    ref_for<Listing>(to).tell(Listing{key, rows, is_complete});
   }
   [[nodiscard]] std::unique_ptr<listing_channel> open_channel(const any_ref& to) const override {
     return std::make_unique<typed_channel<Listing>>(ref_for<Listing>(to));

@@ -38,7 +38,7 @@ enum class refusal : std::uint8_t {
   remote,       ///< the actor belongs to another node or actor system; register it there
   invalid_key,  ///< the key's `id()` is empty
   over_bound,   ///< a limit was reached; `register_refused::sentence` names it
-  closed,       ///< this node is leaving its cluster or has left it; `register_refused::sentence` says why
+  closed,       ///< this node is a guest, is leaving or has left; `register_refused::sentence` says why
 };
 [[nodiscard]] std::string_view to_string(refusal reason) noexcept;
 
@@ -133,9 +133,18 @@ class find {
   find(const any_key& requested_key, actor_ref<any_listing> answer_to)
       : key{requested_key}, reply_to{std::move(answer_to)}, kind{&any_listing_sender()} {}
 
+  /// The answer waits until the listing `is_complete`, so give the ask a timeout. It comes earlier, and incomplete, if
+  /// the node is cut off or 10,000 such requests wait.
+  [[nodiscard]] find when_complete() const {
+    find waiting = *this;
+    waiting.awaits_complete = true;
+    return waiting;
+  }
+
   any_key key;
   any_ref reply_to;
   const listing_sender* kind;  ///< builds and sends the requested kind of listing: `listing<T>` or `any_listing`
+  bool awaits_complete{false};
 };
 
 /// Requests a `listing<T>` now and after each change. If a subscriber limit is reached, the only answer is

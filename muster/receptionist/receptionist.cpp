@@ -59,6 +59,8 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
     }
   }
   state->directory = std::move(registrations);
+  state->views = std::make_unique<view_table>(*state->directory);
+  state->early = std::make_shared<early_messages>(system.kernel());
   state->resolver = std::make_shared<row_resolver>(system.kernel());
   state->snapshots = std::make_shared<snapshot_table>();
   auto target = system.try_spawn_system<receptionist_actor>(
@@ -75,9 +77,57 @@ handle::handle(std::shared_ptr<shared_state> state, actor_ref<request> target)
 
 void handle::tell(request content) const { ref_.tell(std::move(content)); }
 
-snapshot_ptr handle::rows_of(const any_key& key) const { return shared_->snapshots->find(key); }
+std::pair<snapshot_ptr, bool> handle::rows_of(const any_key& key) const {
+  const bool was_complete = shared_->views->is_complete(key);
+  snapshot_ptr rows = shared_->snapshots->find(key);
+  return {std::move(rows), was_complete && shared_->views->is_complete(key)};
+}
 
-any_listing handle::lookup(const any_key& key) const { return {key, rows_of(key)}; }
+any_listing handle::lookup(const any_key& key) const {
+  auto [rows, is_complete] = rows_of(key);
+  return {key, std::move(rows), is_complete};
+}
+
+void handle::find_complete(const any_key& key, duration timeout,
+                           std::function<void(const result<any_listing>&)> on_done) const {
+  // A handle may outlive its system, and with it the executor.
+  if (kernel()->has_stopped()) return on_done(fail(errc::unavailable, "the actor system has stopped"));
+  actor_kernel::ask<any_listing>(
+      kernel(), ref_,
+      [&](const actor_ref<any_listing>& reply_to) {
+        return find{key, reply_to}.when_complete();
+      },
+      timeout,
+      [state = shared_, key, on_done = std::move(on_done)](const result<any_listing>& found) {
+        if (found && found->is_complete()) return on_done(found);
+        on_done(fail(found ? errc::unavailable : found.error().code,
+                     "this node does not know the actors under '{}', because {}", key.id(),
+                     state->directory->why_incomplete()));
+      });
+}
+
+std::future<result<any_listing>> handle::find_complete(const any_key& key, duration timeout) const {
+  const auto answer = std::make_shared<std::promise<result<any_listing>>>();
+  auto future = answer->get_future();
+  find_complete(key, timeout, [answer](const result<any_listing>& found) { answer->set_value(found); });
+  return future;
+}
+
+bool handle::is_gathering(const any_key& key) const {
+  return shared_->views->of(key) == cluster::view_state::gathering;
+}
+
+bool handle::is_complete(const any_key& key) const { return shared_->views->is_complete(key); }
+
+bool handle::is_guest() const noexcept { return shared_->views->is_guest(); }
+
+early_messages& handle::early() const noexcept { return *shared_->early; }
+
+error handle::no_actor_error(const any_key& key) const {
+  std::string text = fmt::format("no reachable actor is registered under '{}'", key.id());
+  if (!shared_->views->is_complete(key)) text += ", as far as this node knows: " + shared_->directory->why_incomplete();
+  return {errc::unavailable, std::move(text)};
+}
 
 const settings& handle::settings() const noexcept { return shared_->settings; }
 

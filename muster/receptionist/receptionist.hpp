@@ -1,7 +1,10 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <future>  // tidy: allow, because threads outside the actors wait for these answers
 #include <memory>
+#include <utility>
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/receptionist/any_listing.hpp"
@@ -16,6 +19,7 @@ class node;
 namespace muster::receptionist {
 
 class directory;
+class early_messages;
 struct shared_state;
 
 /// A handle to the receptionist of an actor system. It is a small value that any thread may copy and use. It may
@@ -34,23 +38,50 @@ class handle {
   /// `registered`, the listing includes the registered actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {
-    return listing<T>{key, rows_of(key)};
+    const auto [rows, is_complete] = rows_of(key);
+    return listing<T>{key, rows, is_complete};
   }
   /// Like the typed `lookup`, but lists the key's actors of every message type.
   [[nodiscard]] any_listing lookup(const any_key& key) const;
 
+  /// Waits until the key's listing `is_complete`. The future fails with the reason if the node is cut off, or after
+  /// `timeout`. An actor must not wait for a future; it asks with `find::when_complete`.
+  template <typename T>
+  [[nodiscard]] std::future<result<listing<T>>> find_complete(const service_key<T>& key,
+                                                              duration timeout = default_ask_timeout) const {
+    const auto answer = std::make_shared<std::promise<result<listing<T>>>>();
+    auto future = answer->get_future();
+    find_complete(key, timeout, [answer](const result<any_listing>& found) {
+      answer->set_value(found ? result<listing<T>>{found->template as<T>()} : fail(found.error()));
+    });
+    return future;
+  }
+  [[nodiscard]] std::future<result<any_listing>> find_complete(const any_key& key,
+                                                               duration timeout = default_ask_timeout) const;
+
   /// For routers: records a dead letter for a message that had no recipient.
   void publish_unrouted(const actor_kernel::message_type& type) const;
+  /// For routers: whether more actors of this key may become known in a moment, and the messages that wait for them.
+  [[nodiscard]] bool is_gathering(const any_key& key) const;
+  [[nodiscard]] bool is_complete(const any_key& key) const;
+  [[nodiscard]] early_messages& early() const noexcept;
+  /// For routers: why the key has no actor.
+  [[nodiscard]] error no_actor_error(const any_key& key) const;
   /// The internal state of the receptionist's actor system. The publish/subscribe topics of `muster/routing` use it.
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept;
 
+  /// True if the node is a guest, which registers nothing.
+  [[nodiscard]] bool is_guest() const noexcept;
   [[nodiscard]] receptionist::counters counters() const;
   [[nodiscard]] const receptionist::settings& settings() const noexcept;
 
   friend bool operator==(const handle& a, const handle& b) { return a.ref_ == b.ref_; }
 
  private:
-  [[nodiscard]] snapshot_ptr rows_of(const any_key& key) const;
+  /// The rows, and whether they are complete.
+  [[nodiscard]] std::pair<snapshot_ptr, bool> rows_of(const any_key& key) const;
+  void find_complete(const any_key& key, duration timeout,
+                     std::function<void(const result<any_listing>&)> on_done) const;
 
   std::shared_ptr<shared_state> shared_;
   actor_ref<request> ref_;

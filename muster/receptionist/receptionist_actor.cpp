@@ -17,6 +17,7 @@ constexpr std::size_t turn_changes_max = 1024;
 /// The more registrations there are, the more it costs to publish the listings at the end of a turn. So with many
 /// registrations a turn may exceed `turn_changes_max`, up to this number of changes.
 constexpr std::size_t scaled_turn_changes_max = 8192;
+constexpr std::size_t waiting_finds_max = 10'000;
 
 void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
 
@@ -96,9 +97,11 @@ void receptionist_actor::take_next_turn(context& self) {
   self.self().tell(continue_job{});
 }
 
-void receptionist_actor::end_turn(context& self) {
+void receptionist_actor::end_turn(context& self, const directory_update* update) {
   catch_and_log(self, "telling other nodes", [&] { shared_->directory->commit(); });
+  if (update != nullptr) shared_->views->lower(*update);
   const auto notices = table_.poll_notices();
+  if (update != nullptr) shared_->views->raise(*update);
   const std::vector<answer> answers = std::exchange(answers_, {});
   // The next turn probably has a similar number of answers.
   answers_.reserve(std::min<std::size_t>(answers.size(), 64));
@@ -109,14 +112,28 @@ void receptionist_actor::end_turn(context& self) {
   for (const listing_table::notice& notice : notices) {
     for (const auto& recipient : notice.to) {
       catch_and_log(self, "telling a subscriber", [&] {
-        const watched_actor& subscriber = *watched_by_id_.at(recipient.id);
-        if (!subscriber.subscriptions.at(notice.key)
-                 .channel->tell_change(notice.key, recipient.previous, notice.rows)) {
-          return;
-        }
+        auto& subscription = watched_by_id_.at(recipient.id)->subscriptions.at(notice.key);
+        const bool is_complete = shared_->views->is_complete(notice.key);
+        if (!subscription.channel->tell_change(notice.key, recipient.previous, notice.rows, is_complete)) return;
+        subscription.is_complete = is_complete;
         increment(shared_->counters.listings_told);
       });
     }
+  }
+}
+
+void receptionist_actor::report_views(context& self) {
+  for (auto& [ref, subscriber] : watched_) {
+    for (auto& entry : subscriber.subscriptions) {
+      const bool is_complete = shared_->views->is_complete(entry.first);
+      if (!is_complete || std::exchange(entry.second.is_complete, true)) continue;
+      catch_and_log(self, "telling a subscriber",
+                    [&] { entry.second.channel->tell(entry.first, table_.current(entry.first), is_complete); });
+      increment(shared_->counters.listings_told);
+    }
+  }
+  for (find& waiting : std::exchange(waiting_finds_, {})) {
+    if (!waiting.reply_to.is_stopped()) catch_and_log(self, "answering a find", [&] { handle(self, waiting); });
   }
 }
 
@@ -167,6 +184,10 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
   // Do not reopen twice: `directory::forget_own` would drop the removals that are not committed yet.
   if (update.reopened && !closed_reason_.empty()) reopen(self);
   if (update.closed) close(*update.closed);
+  if (!update.view && update.followed_keys.empty()) return;
+  end_turn(self, &update);
+  if (update.view == cluster::view_state::complete) shared_->directory->handle_complete_view();
+  report_views(self);
 }
 
 void receptionist_actor::close(const directory_update::closing& closing) {
@@ -231,6 +252,10 @@ void receptionist_actor::handle(context& self, register_& command) {
   if (command.key.id().empty()) {
     return refuse(self, command, refusal::invalid_key,
                   fmt::format("{} cannot be registered under a key without an id", command.ref.address()));
+  }
+  if (shared_->views->is_guest()) {
+    return refuse(self, command, refusal::closed,
+                  fmt::format("a guest cannot register an actor under '{}'; only a member can", command.key));
   }
   if (!closed_reason_.empty() && shared_->directory->is_open()) reopen(self);
   if (!closed_reason_.empty()) {
@@ -319,8 +344,15 @@ void receptionist_actor::handle(context& self, find& command) {
     increment(shared_->counters.messages_without_use);  // counts requests with a null ref for the answer
     return self.unhandled<find>();
   }
+  const cluster::view_state view = shared_->views->of(command.key);
+  if (command.awaits_complete && view == cluster::view_state::gathering) {
+    if (waiting_finds_.size() == waiting_finds_max) {
+      std::erase_if(waiting_finds_, [](const find& waiting) { return waiting.reply_to.is_stopped(); });
+    }
+    if (waiting_finds_.size() < waiting_finds_max) return waiting_finds_.push_back(std::move(command));
+  }
   // `kind` is a `listing_sender`. It builds the type of listing that the asker wants: `listing<T>` or `any_listing`.
-  command.kind->tell(command.reply_to, command.key, table_.current(command.key));
+  command.kind->tell(command.reply_to, command.key, table_.current(command.key), view == cluster::view_state::complete);
   increment(shared_->counters.listings_told);
   // If the asker also subscribes to this key, replace its `listing_channel`. An earlier listing from the old channel
   // may still wait in the asker's mailbox, ahead of this answer. The old channel would overwrite that listing in place
@@ -340,7 +372,7 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   }
   // Do not subscribe a stopped actor. Only send it the current listing, which becomes a dead letter.
   if (command.subscriber.is_stopped()) {
-    return command.kind->tell(command.subscriber, command.key, table_.current(command.key));
+    return command.kind->tell(command.subscriber, command.key, table_.current(command.key), /*is_complete=*/false);
   }
 
   const auto found = watched_.find(command.subscriber);
@@ -353,8 +385,9 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   // Open a new channel even for a repeated subscription. The old channel could write the new listing over an older one
   // that still waits in the mailbox. The new listing would then overtake messages that were sent before it.
   auto& subscription = watch(self, command.subscriber).subscriptions[command.key];
-  subscription = {command.kind, command.kind->open_channel(command.subscriber)};
-  subscription.channel->tell(command.key, rows);
+  subscription = {command.kind, command.kind->open_channel(command.subscriber),
+                  shared_->views->is_complete(command.key)};
+  subscription.channel->tell(command.key, rows, subscription.is_complete);
   increment(shared_->counters.listings_told);
 }
 

@@ -56,6 +56,7 @@ class receptionist_actor final : public actor<message> {
     struct subscription {
       const listing_sender* sender;              ///< opens `channel`, and a new one when it must be replaced
       std::unique_ptr<listing_channel> channel;  ///< sends the key's listings to this actor
+      bool is_complete{false};                   ///< of the last listing
     };
     subscriber_id id;
     std::map<any_key, subscription> subscriptions;
@@ -76,7 +77,10 @@ class receptionist_actor final : public actor<message> {
   void reject(context& self, const subscribe& command, listing_table::outcome outcome);
   /// Removes all registrations of one actor under a key.
   void withdraw(const any_key& key, const any_ref& ref);
-  void end_turn(context& self);
+  /// `update` may be null. Otherwise its changes are applied, and it says which listings are complete now.
+  void end_turn(context& self, const directory_update* update = nullptr);
+  /// Tells the subscribers whose listings have become complete, and answers the finds that can end.
+  void report_views(context& self);
   /// Ends the turn, processes the next piece of the backlog, and schedules another turn if needed.
   void take_next_turn(context& self);
   /// Processes up to `changes_max` changes of the backlog.
@@ -110,6 +114,7 @@ class receptionist_actor final : public actor<message> {
   std::unordered_map<subscriber_id, watched_actor*> watched_by_id_;
   std::uint64_t last_id_{0};
   std::vector<answer> answers_;
+  std::vector<find> waiting_finds_;
   /// The next two queues are the backlog, oldest first. `to_withdraw_` lists stopped actors and their keys.
   std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;

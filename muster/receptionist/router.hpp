@@ -15,6 +15,8 @@
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/gossip/stable_hash.hpp"
+#include "muster/receptionist/early_messages.hpp"
+#include "muster/receptionist/listing_sender.hpp"
 #include "muster/receptionist/routed_ask.hpp"
 #include "muster/receptionist/routing.hpp"
 
@@ -84,7 +86,8 @@ class router {
     return stays_indifferent ? indifferent{std::move(local_first)} : local_first;
   }
 
-  /// Sends to one actor. If there is none, the message becomes a dead letter; but see `service_host::service`.
+  /// Sends to one actor. If there is none, the message becomes a dead letter. But it waits for up to 5 s while the node
+  /// gathers the registrations; see also `service_host::service`.
   void tell(T message) const {
     const auto to = pick(message);
     if (!to) return derived().handle_unrouted(std::move(message));
@@ -125,8 +128,12 @@ class router {
         derived(), std::move(request), timeout, std::move(complete), asker)};
     started->attempt();
   }
-  /// Sends a copy to every reachable actor, and returns the number of copies.
+  /// Sends a copy to every reachable actor, and returns the number of copies. While the node gathers the registrations,
+  /// the actors that it does not know yet get theirs later, and do not count.
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
+    if constexpr (Derived::keeps_early_messages) {
+      if (derived().is_gathering()) return broadcast_early(message);
+    }
     const auto refs = derived().routees();
     const auto routees = refs.view();
     if (!routees.empty()) derived().before_sending();
@@ -159,13 +166,62 @@ class router {
  protected:
   explicit router(choice strategy) : strategy_{std::move(strategy)} {}
 
+  /// If `Derived` hides this with true, it also supplies `early()`, `early_key()`, `is_gathering()` and
+  /// `awaits_first_routee()`.
+  static constexpr bool keeps_early_messages = false;
+
   // `Derived` may hide these two.
-  void handle_unrouted(T&& /*message*/) const { derived().publish_unrouted(); }
-  void before_sending() const {}
+  void handle_unrouted(T&& message) const {
+    if constexpr (Derived::keeps_early_messages) {
+      const bool waits = derived().awaits_first_routee();
+      if (waits || derived().is_gathering() || !derived().routees().view().empty()) {
+        return keep(std::move(message), waits ? if_none::waits : if_none::gives_up);
+      }
+    }
+    derived().publish_unrouted();
+  }
+  void before_sending() const {
+    if constexpr (Derived::keeps_early_messages) {
+      derived().early().handle_receiver(derived().early_key(), actor_kernel::type_of<T>);
+    }
+  }
 
  private:
   template <typename, typename, typename>
   friend class receptionist::typed_routed_ask;
+
+  using if_none = receptionist::early_messages::if_none;
+
+  class early_target final : public receptionist::early_messages::target {
+   public:
+    explicit early_target(const Derived& source)
+        : target{source.early_key(), actor_kernel::type_of<T>}, router_{source} {}
+
+    [[nodiscard]] bool is_gathering() const override { return router_.is_gathering(); }
+    [[nodiscard]] std::vector<any_ref> receivers() const override {
+      const auto refs = router_.routees();
+      return {refs.view().begin(), refs.view().end()};
+    }
+    void publish_unrouted() const override { router_.publish_unrouted(); }
+
+   private:
+    const Derived router_;
+  };
+
+  void keep(T&& message, if_none rule) const {
+    auto send = [copy = derived(), kept = std::move(message)]() mutable {
+      const auto to = copy.pick(kept);
+      to ? to.tell(std::move(kept)) : copy.publish_unrouted();
+    };
+    derived().early().keep_for_one(std::make_unique<early_target>(derived()), std::move(send), rule);
+  }
+  [[nodiscard]] std::size_t broadcast_early(const T& message) const requires std::copy_constructible<T> {
+    const auto send = [message](const any_ref& to) {
+      receptionist::ref_for<T>(to).tell(message);
+      return true;
+    };
+    return derived().early().send_to_all(std::make_unique<early_target>(derived()), send);
+  }
 
   /// Marks a strategy for which any actor can stand in for any other.
   struct indifferent {

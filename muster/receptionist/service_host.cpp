@@ -14,11 +14,15 @@ service_host::service_host(actor_system& system, std::shared_ptr<muster::cluster
     : system_{&system},
       cluster_{std::move(cluster_node)},
       receptionist_{muster::receptionist::start(system, cluster_)},
-      turns_{std::make_shared<turn_counters>()},
-      early_{std::make_shared<muster::receptionist::early_messages>(receptionist_)} {}
+      turns_{std::make_shared<turn_counters>()} {}
 
 void service_host::begin_turns_at(std::uint32_t first_turn) const noexcept {
   for (auto& counter : turns_->by_hash) counter.store(first_turn, std::memory_order_relaxed);
+}
+
+void service_host::check_may_offer(const any_key& key) const {
+  if (!receptionist_.is_guest()) return;
+  throw refused{{errc::unsupported, fmt::format("a guest cannot offer '{}'; only a member can", key.id())}};
 }
 
 spawn_options service_host::with_restarts(spawn_options options, bool can_restart) {

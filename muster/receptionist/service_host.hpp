@@ -36,6 +36,7 @@ class service_host {
   /// they have an `on_failure`.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, const spawn_options& options, Handler handler) const {
+    check_may_offer(key);
     using handler_actor = actor_kernel::handler_actor<actor_kernel::with_calls<T>, Handler>;
     auto spawned =
         actor_kernel::spawn_class_at<handler_actor>({.kernel = system_->kernel(), .name_stem = key.id()},
@@ -44,10 +45,11 @@ class service_host {
     if (!spawned) throw refused{std::move(spawned).error()};
     return offer(key, *std::move(spawned));
   }
-  /// Registers an actor of this node for as long as it lives.
+  /// Registers an actor of this node for as long as it lives. On a guest it throws `refused`.
   template <typename T, typename M>
   actor_ref<T> offer(const service_key<T>& key, actor_ref<M> actor) const {
     static_assert(actor_kernel::accepts_message<M, T>, "the actor must accept every message of the key");
+    check_may_offer(key);
     receptionist_.tell(muster::receptionist::register_{key, actor}.while_alive());
     return actor;
   }
@@ -58,7 +60,7 @@ class service_host {
   [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options = {}) const {
     auto in_turn = group_router<T>::in_turn(turn_counter_of(key));
     if (options.prefers_local) in_turn = group_router<T>::prefer_local(std::move(in_turn));
-    return {receptionist_, key, std::move(in_turn), early_};
+    return {receptionist_, key, std::move(in_turn), /*is_service=*/true};
   }
 
   /// The same as `system().spawn`.
@@ -67,6 +69,8 @@ class service_host {
     return system_->spawn<T>(name, std::forward<Args>(args)...);
   }
 
+  /// A guest calls services, but offers none.
+  [[nodiscard]] bool is_guest() const noexcept { return receptionist_.is_guest(); }
   [[nodiscard]] actor_system& system() const noexcept { return *system_; }
   [[nodiscard]] const std::shared_ptr<muster::cluster::node>& cluster() const noexcept { return cluster_; }
   [[nodiscard]] const muster::receptionist::handle& receptionist() const noexcept { return receptionist_; }
@@ -77,6 +81,7 @@ class service_host {
  private:
   struct turn_counters;
 
+  void check_may_offer(const any_key& key) const;
   [[nodiscard]] static spawn_options with_restarts(spawn_options options, bool can_restart);
   [[nodiscard]] std::shared_ptr<std::atomic<std::size_t>> turn_counter_of(const any_key& key) const;
 
@@ -84,7 +89,6 @@ class service_host {
   std::shared_ptr<muster::cluster::node> cluster_;
   muster::receptionist::handle receptionist_;
   std::shared_ptr<turn_counters> turns_;
-  std::shared_ptr<muster::receptionist::early_messages> early_;
 };
 
 }  // namespace muster

@@ -5,9 +5,11 @@
 #include <memory>
 
 #include "muster/receptionist/directory.hpp"
+#include "muster/receptionist/early_messages.hpp"
 #include "muster/receptionist/options.hpp"
 #include "muster/receptionist/row_resolver.hpp"
 #include "muster/receptionist/snapshot_table.hpp"
+#include "muster/receptionist/view_table.hpp"
 
 namespace muster::receptionist {
 
@@ -29,6 +31,8 @@ struct shared_state {
   std::shared_ptr<row_resolver> resolver;  ///< finds the actor that a stored registration refers to
   std::shared_ptr<snapshot_table> snapshots;
   std::shared_ptr<receptionist::directory> directory;
+  std::unique_ptr<view_table> views;
+  std::shared_ptr<early_messages> early;
   bool is_local{true};  ///< true if the receptionist was started without a cluster
   atomic_counters counters;
 };

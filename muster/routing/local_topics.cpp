@@ -40,6 +40,9 @@ actor_kernel::spawn_location local_topics::here() const {
 }
 
 result<void> local_topics::subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay) {
+  if (receptionist_.is_guest()) {
+    return fail(errc::unsupported, "a guest cannot subscribe to the topic '{}'; only a member can", id.name);
+  }
   if (subscriber.is_stopped() || subscriber.is_remote() ||
       &actor_kernel::refs::target(subscriber)->kernel() != receptionist_.kernel().get()) {
     return fail(errc::invalid_argument, "{} cannot subscribe to the topic '{}'; only a running actor of this node can",

@@ -72,19 +72,14 @@ class follower_actor final : public actor<follower_message> {
   void on_stop(context&) override { on_change_(/*routees=*/{}, /*is_settled=*/true); }
 
  private:
-  static actor_ref<cluster::path_question> ref_to(const context& self, const actor_address& address) {
-    using cluster::path_question;
-    using question_endpoint = actor_kernel::remote_endpoint<path_question, cluster::path_codec<path_question>>;
-    return actor_kernel::refs::typed<path_question>(new question_endpoint{self.here().kernel, address},
-                                                    &question_endpoint::accept<path_question>);
-  }
-
   void apply_effects(context& self) {
     const routee_table::effects effects = table_.poll_effects();
     for (const auto& [target, is_wanted] : effects.watches) {
-      is_wanted ? self.watch(ref_to(self, target)) : self.unwatch(ref_to(self, target));
+      is_wanted ? self.watch(cluster::path_ref(self.here().kernel, target))
+                : self.unwatch(cluster::path_ref(self.here().kernel, target));
     }
-    for (const actor_address& target : effects.questions) (void)ref_to(self, target).try_tell({self.self().address()});
+    for (const actor_address& target : effects.questions)
+      (void)cluster::path_ref(self.here().kernel, target).try_tell({self.self().address()});
     self.call_when_drained();
   }
 
@@ -123,13 +118,20 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   if (cluster_node == nullptr) {
     throw refused{{errc::invalid_argument, fmt::format("the router to {} needs the node from cluster::join", path_)}};
   }
-  routee_table table{path_, role_, cluster_node->members()};
+  const auto members = cluster_node->members();
+  *is_gathering_ = members->view == cluster::view_state::gathering;
+  routee_table table{path_, role_, members};
   on_change(table.routees(), table.is_settled());
+  listener publish = [on_change = std::move(on_change), is_gathering = is_gathering_](
+                         std::span<const actor_address> routees, bool is_settled) {
+    on_change(routees, is_settled);
+    if (is_settled) *is_gathering = false;
+  };
   // `is_brief` gives a system actor priority over user actors. Without that priority, busy user actors could delay the
   // removal of a leaving member from the routees.
   actor_ = system.spawn_system<follower_actor>(
       spawn_options{.name = fmt::format("routers/{}", kernel_->next_unique_number()), .is_brief = true}, cluster_node,
-      std::move(table), std::move(on_change));
+      std::move(table), std::move(publish));
 }
 
 path_follower::~path_follower() { actor_kernel::refs::target(actor_)->handle_stop(stop_when::drained); }

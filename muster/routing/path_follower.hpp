@@ -1,11 +1,13 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <span>
 #include <string>
 
 #include "muster/actor/actor_system.hpp"
+#include "muster/receptionist/early_messages.hpp"
 
 namespace muster::cluster {
 class node;
@@ -33,10 +35,18 @@ class path_follower {
   void publish_unrouted(const actor_kernel::message_type& type) const;
   [[nodiscard]] error no_actor_error() const;
 
+  /// True if the router was made before its node knew the members, until they have all answered.
+  [[nodiscard]] bool is_gathering() const noexcept { return *is_gathering_; }
+  [[nodiscard]] receptionist::early_messages& early() const noexcept { return *early_; }
+  [[nodiscard]] const any_key& early_key() const noexcept { return early_key_; }
+
  private:
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   const std::string path_;
   const std::string role_;
+  const any_key early_key_{path_};
+  const std::shared_ptr<receptionist::early_messages> early_{std::make_shared<receptionist::early_messages>(kernel_)};
+  const std::shared_ptr<std::atomic<bool>> is_gathering_{std::make_shared<std::atomic<bool>>(false)};
   any_ref actor_;
 };
 

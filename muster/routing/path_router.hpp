@@ -50,8 +50,9 @@ class path_router : public router<T, path_router<T>> {
   /// A snapshot of the *routees*, the actors from which the router chooses. They are ordered by node.
   struct routee_list {
     std::shared_ptr<const std::vector<actor_ref<T>>> refs;
-    /// True when all reachable members have answered whether they have an actor at the path. Until then, a new router
-    /// assumes that the current members have one. A message to a member that has none becomes a dead letter.
+    /// True when the node knows the members, and all reachable ones have answered whether they have an actor at the
+    /// path. Until then, a new router assumes that the current members have one. A message to a member that has none
+    /// becomes a dead letter.
     bool is_settled{false};
 
     [[nodiscard]] std::span<const actor_ref<T>> view() const noexcept { return *refs; }
@@ -85,6 +86,12 @@ class path_router : public router<T, path_router<T>> {
   /// Publishes a dead letter for a message that found no routee.
   void publish_unrouted() const { follower_->publish_unrouted(actor_kernel::type_of<T>); }
   [[nodiscard]] tl::unexpected<error> no_actor_error() const { return fail(follower_->no_actor_error()); }
+
+  static constexpr bool keeps_early_messages = true;
+  [[nodiscard]] receptionist::early_messages& early() const noexcept { return follower_->early(); }
+  [[nodiscard]] const any_key& early_key() const noexcept { return follower_->early_key(); }
+  [[nodiscard]] bool is_gathering() const noexcept { return follower_->is_gathering(); }
+  [[nodiscard]] static bool awaits_first_routee() noexcept { return false; }
 
   static std::shared_ptr<const std::vector<actor_ref<T>>> resolve(
       const std::shared_ptr<actor_kernel::kernel_state>& kernel, std::span<const actor_address> addresses) {

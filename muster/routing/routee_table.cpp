@@ -102,6 +102,7 @@ std::vector<actor_address> routee_table::routees() const {
 }
 
 bool routee_table::is_settled() const {
+  if (members_->view == cluster::view_state::gathering) return false;
   return std::ranges::none_of(candidates_, [&](const auto& entry) { return is_awaited(entry.first, entry.second); });
 }
 

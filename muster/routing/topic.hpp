@@ -3,12 +3,15 @@
 #include <concepts>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "muster/actor/room.hpp"
 #include "muster/message/required.hpp"
+#include "muster/receptionist/early_messages.hpp"
 #include "muster/receptionist/receptionist.hpp"
 #include "muster/routing/local_topics.hpp"
 
@@ -36,8 +39,10 @@ class topic {
   }
 
   /// Returns the number of nodes to which the message was sent. For a node whose queue is full, it becomes a dead
-  /// letter. A message without subscribers is not a dead letter.
+  /// letter. A message without subscribers is not a dead letter. While this node gathers the registrations, the nodes
+  /// that it does not know yet get the message later, and do not count.
   std::size_t publish(const T& content) const {
+    if (const auto count = try_publish_early(content)) return *count;
     std::size_t count = 0;
     for_each_relay([&](const actor_ref<T>& relay) {
       count += actor_kernel::refs::tell(relay, T(content)) == actor_kernel::tell_outcome::accepted ? 1U : 0U;
@@ -48,6 +53,7 @@ class topic {
   /// repeat the call. It also fails if there are nodes with subscribers, and none has taken the message.
   [[nodiscard]] result<std::size_t> try_publish(const T& content) const {
     if (!has_room()) return fail(errc::limit_exceeded, "a queue of the topic '{}' is full; try again later", name());
+    if (const auto count = try_publish_early(content)) return *count;
     std::size_t count = 0;
     result<void> outcome;
     for_each_relay([&](const actor_ref<T>& relay) {
@@ -59,7 +65,8 @@ class topic {
   }
   /// Whether every node with subscribers can take a message now. To wait for that, see actor/room.hpp.
   [[nodiscard]] bool has_room() const {
-    bool all_have_room = true;
+    const receptionist::handle& services = topics_->receptionist_handle();
+    bool all_have_room = services.early().has_room() || !services.is_gathering(key_);
     for_each_relay([&](const actor_ref<T>& relay) { all_have_room = all_have_room && relay.has_room(); });
     return all_have_room;
   }
@@ -74,6 +81,7 @@ class topic {
   /// - `limit_exceeded`: there are too many subscribers (see `receptionist::options`); the error names the limit.
   /// - `invalid_argument`: the ref is null, stopped or remote.
   /// - `unavailable`: the actor system is stopping.
+  /// - `unsupported`: the node is a guest.
   [[nodiscard]] result<void> subscribe(const actor_ref<T>& subscriber) const {
     return topics_->subscribe(id_, subscriber, [this](const spawn_options& options) { return spawn_relay(options); });
   }
@@ -83,6 +91,22 @@ class topic {
   [[nodiscard]] const std::string& name() const noexcept { return id_.name; }
 
  private:
+  class early_target;
+
+  /// Returns nothing if the message can go to the relays directly.
+  [[nodiscard]] std::optional<std::size_t> try_publish_early(const T& content) const {
+    const receptionist::handle& services = topics_->receptionist_handle();
+    if (!services.is_gathering(key_)) {
+      services.early().handle_receiver(key_, actor_kernel::type_of<T>);
+      return std::nullopt;
+    }
+    const auto send = [content](const any_ref& relay) {
+      return actor_kernel::refs::tell(receptionist::ref_for<T>(relay), T(content)) ==
+             actor_kernel::tell_outcome::accepted;
+    };
+    return services.early().send_to_all(std::make_unique<early_target>(*this), send);
+  }
+
   // Each node with subscribers has a *relay*: an actor that copies the topic's messages to the subscribers on its node.
   template <typename Visit>
   std::size_t for_each_relay(const Visit& visit) const {
@@ -116,6 +140,24 @@ class topic {
   service_key<T> key_;
   routing::topic_id id_;
   std::shared_ptr<routing::local_topics> topics_;
+};
+
+template <std::copy_constructible T>
+class topic<T>::early_target final : public receptionist::early_messages::target {
+ public:
+  explicit early_target(const topic& source) : target{source.key_, actor_kernel::type_of<T>}, topic_{source} {}
+
+  [[nodiscard]] bool is_gathering() const override { return topic_.topics_->receptionist_handle().is_gathering(key); }
+  [[nodiscard]] bool may_drop() const override { return topic_.topics_->receptionist_handle().is_complete(key); }
+  [[nodiscard]] std::vector<any_ref> receivers() const override {
+    std::vector<any_ref> relays;
+    topic_.for_each_relay([&](const any_ref& relay) { relays.push_back(relay); });
+    return relays;
+  }
+  void publish_unrouted() const override { topic_.topics_->receptionist_handle().publish_unrouted(type); }
+
+ private:
+  const topic topic_;
 };
 
 }  // namespace muster

@@ -76,14 +76,15 @@ std::string settings_of(const config::property_map& properties) {
   const auto& node = plan->node;
   const auto& timing = node.membership;
   return fmt::format(
-      "{} {} {} | {} {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {} | {} {} {}",
+      "{} {} {} | {} {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {} | {} {} {} | {} {} {}",
       plan->transport_options.listen, node.cluster, node.seeds.size(), timing.probe_interval, timing.probe_timeout,
       timing.suspicion_time, timing.removal_timeout, timing.removed_horizon, timing.heal_interval,
       timing.join_retry_min, timing.join_retry_max, timing.leave_timeout, node.drain_quiet, node.drain_timeout,
       timing.keep_majority, timing.majority_delay, node.frame_bytes_max, plan->transport_options.in_flight_bytes_max,
       plan->transport_options.connect_timeout, plan->transport_options.stop_timeout,
       plan->transport_options.silence_timeout, node.gossip.taken_from == gossip::news_source::origin_only,
-      node.arbiter_lease, plan->arbiter.timeout, plan->slow_turn.value_or(os::actor_pool::options{}.slow_turn));
+      node.arbiter_lease, plan->arbiter.timeout, plan->slow_turn.value_or(os::actor_pool::options{}.slow_turn),
+      node.gather_timeout, node.guest, node.guests_max);
 }
 
 std::string receptionist_settings_of(const config::property_map& properties) {

@@ -11,6 +11,7 @@
 #include "muster/config/arbiter_connector.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/message/inbound.hpp"
+#include "muster/net/sockets.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/entropy.hpp"
@@ -91,6 +92,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                       .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count)});
   if (!plan) return fail(std::move(plan).error());
   if (auto usable = check_seeds_can_answer(*plan); !usable) return fail(std::move(usable).error());
+  // Guests must leave descriptors for the members and for the program.
+  plan->node.guests_max = std::min(plan->node.guests_max, net::sockets_max() / 2);
   const ice_support* const ice = &muster_ice_support != nullptr ? muster_ice_support() : nullptr;
   if (ice == nullptr) {
     if (auto usable = check_without_ice(*plan); !usable) return fail(std::move(usable).error());
@@ -113,8 +116,9 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   auto make_transport = [log, ice, listed = *std::move(listed), readers = *poller,
                          options = std::move(plan->transport_options), names = plan->seed_names,
                          look_up = make_lookup(*plan, log)]() -> result<std::shared_ptr<transport>> {
-    auto made = ice != nullptr ? ice->make_transport(options, *log, readers)
-                               : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
+    auto made = ice != nullptr && !options.is_guest
+                    ? ice->make_transport(options, *log, readers)
+                    : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
     if (!made) return fail(std::move(made).error());
     auto named = std::make_shared<named_seeds>(log, *std::move(made), names, look_up);
     if (listed.seed.empty()) return named;

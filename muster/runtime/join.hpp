@@ -25,7 +25,7 @@ namespace muster::cluster {
 /// all properties.
 struct join_options {
   /// This node's name, unique in the cluster (`node-name`). The default is the actor system's node name, if set, or
-  /// else the host name with a random suffix. TLS requires an explicit name.
+  /// else the host name with a random suffix. With TLS it is the certificate's name with such a suffix.
   std::string name{};
   /// The cluster's name (`name`). The default is the actor system's name. Nodes of other clusters are refused.
   std::string cluster{};
@@ -70,6 +70,10 @@ struct join_options {
   std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
   /// `http`: where to serve /metrics, /ready, /live and /actors, such as "*:9090". By default nowhere.
   std::string http{};
+  /// The node is not ready until the program calls `muster::node::run` or `cluster::node::set_ready`.
+  bool holds_readiness{false};
+  /// `guest`: the node calls the cluster's actors, but is no member, does not listen, and offers nothing.
+  std::optional<bool> guest{};
 };
 
 /// Makes the system a cluster node. The call returns as soon as the node listens, and the node is usable from

@@ -15,10 +15,12 @@
 #include "muster/base/service_instance.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/property_reader.hpp"
 #include "muster/membership/messages.hpp"
 #include "muster/net/cluster_address.hpp"
+#include "muster/net/tls_context.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
@@ -126,12 +128,15 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   reader.time("heal-interval", membership.heal_interval);
   reader.time("join-retry-min", membership.join_retry_min);
   reader.time("join-retry-max", membership.join_retry_max);
+  reader.time("gather-timeout", node.gather_timeout);
   reader.time("leave-timeout", membership.leave_timeout);
   reader.time("drain-quiet", node.drain_quiet, /*minimum=*/duration{0});
   reader.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
   reader.flag("keep-majority", membership.keep_majority);
   reader.time("majority-delay", membership.majority_delay);
   reader.flag("rejoin", node.rejoin);
+  reader.flag("guest", node.guest);
+  reader.number("guests-max", node.guests_max, std::size_t{0}, std::size_t{50'000}, "a number from 0 to 50000");
   reader.time("arbiter.lease", node.arbiter_lease, arbiter_lease_least, arbiter_lease_most);
   reader.number("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
                 fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
@@ -139,9 +144,7 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
   // The transport must accept the largest frame that the node sends.
-  transport.frame_bytes_max =
-      std::max({node.frame_bytes_max, node.gossip.message_bytes_max, membership::any_message_bytes_max}) +
-      frame_overhead_bytes_max;
+  transport.frame_bytes_max = incoming_frame_bytes_max(node);
   transport.in_flight_bytes_max = std::max(transport.in_flight_bytes_max, 4 * node.frame_bytes_max);
   const std::size_t two_frames = 2 * transport.frame_bytes_max;
   reader.number(
@@ -211,13 +214,26 @@ result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_nam
 
 /// Chooses the node's name: `configured_name`, else the actor system's node name, else a generated "<host>-<suffix>".
 /// The actor system's node name is skipped if it equals the system's name, its default, which all copies of a program
-/// share. With TLS no name is generated, because it would not match the certificate.
-result<std::string> choose_node_name(std::string configured_name, bool is_encrypted, const joining_process& process) {
-  if (!configured_name.empty()) return configured_name;
-  if (process.node != process.system) return process.node;
-  if (is_encrypted) {
-    return fail(errc::invalid_argument,
-                "cluster.node-name is not set; with TLS, set it to the name in this node's certificate");
+/// share. With TLS, the generated name is derived from the certificate's.
+result<std::string> choose_node_name(std::string name, bool is_guest, const config::property_map* tls,
+                                     const joining_process& process) {
+  auto stem = tls != nullptr ? net::own_certificate_name(*tls) : std::string{};
+  if (stem && stem->starts_with(guest_certificate_prefix)) {
+    if (!is_guest) {
+      return fail(errc::invalid_argument, "the certificate of '{}' is only for guests; add --guest", *stem);
+    }
+    stem->erase(0, guest_certificate_prefix.size());
+  }
+  if (name.empty() && process.node != process.system) name = process.node;
+  if (!name.empty()) {
+    auto valid = actor_kernel::check_name("the node's name (cluster.node-name)", name, membership::name_bytes_max);
+    return valid ? result<std::string>{std::move(name)} : fail(std::move(valid).error());
+  }
+  if (tls != nullptr) {
+    const auto valid = stem ? actor_kernel::check_name("the certificate's name", *stem) : fail(stem.error());
+    if (valid) return fmt::format("{}{}{}", *stem, derived_mark, process.unique_suffix);
+    return fail(errc::invalid_argument, "cluster.node-name is not set, and this node's certificate gives no name: {}",
+                valid.error().message);
   }
   constexpr std::size_t host_bytes_max = 64;
   std::string host = process.host.substr(0, host_bytes_max);
@@ -227,17 +243,12 @@ result<std::string> choose_node_name(std::string configured_name, bool is_encryp
         return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '.' && c != '-';
       },
       '-');
-  return fmt::format("{}-{}", host, process.unique_suffix);
+  return is_guest ? host : fmt::format("{}-{}", host, process.unique_suffix);
 }
 
 /// Checks the settings that depend on each other or have a computed default.
 result<void> check_dependent_settings(const options& node) {
   const auto& membership = node.membership;
-  if (auto valid =
-          actor_kernel::check_name("the node's name (cluster.node-name)", node.name, membership::name_bytes_max);
-      !valid) {
-    return valid;
-  }
   if (node.cluster.size() > membership::cluster_bytes_max) {
     return fail(errc::invalid_argument, "cluster.name is '{}', which has {} bytes; it must have 1 to {}", node.cluster,
                 node.cluster.size(), membership::cluster_bytes_max);
@@ -310,11 +321,19 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   out.transport_options.listen = to_endpoints(option_or_property(settings.listen, listen));
   out.transport_options.published = to_endpoints(option_or_property(settings.published, published));
   out.http = option_or_property(settings.http, http);
-  out.has_default_address = out.transport_options.listen == loopback && out.transport_options.published.empty();
+  if (settings.guest) out.node.guest = *settings.guest;
+  if (out.node.guest) {  // it may share the members' configuration
+    out.transport_options.is_guest = true;
+    out.transport_options.listen = to_endpoints("127.0.0.1:0");
+    out.transport_options.published.clear();
+  }
+  out.has_default_address =
+      !out.node.guest && out.transport_options.listen == loopback && out.transport_options.published.empty();
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
   if (settings.rejoin) out.node.rejoin = *settings.rejoin;
+  if (settings.holds_readiness) out.node.holds_readiness = true;
   if (settings.arbiter_lease) out.node.arbiter_lease = *settings.arbiter_lease;
   if (!settings.meta.empty()) out.node.meta = std::move(settings.meta);
   if (!settings.roles.empty()) out.node.roles = std::move(settings.roles);
@@ -331,7 +350,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   auto node_name = choose_node_name(!settings.name.empty() ? settings.name
                                     : !name.empty()        ? name
                                                            : out.node.name,
-                                    is_encrypted, process);
+                                    out.node.guest, is_encrypted ? &settings.properties : nullptr, process);
   if (!node_name) return fail(std::move(node_name).error());
   out.node.name = *std::move(node_name);
   if (!settings.cluster.empty()) {
@@ -359,6 +378,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (auto valid = check_dependent_settings(out.node); !valid) return fail(std::move(valid).error());
   if (auto valid = complete_arbiter_settings(out, arbiter_setting); !valid) return fail(std::move(valid).error());
 
+  if (out.node.guest) out.arbiter = {};
   out.transport_options.properties = std::move(settings.properties);
   return out;
 }

@@ -54,6 +54,7 @@ struct node::parts {
       auto out = std::make_unique<parts>(std::move(settings), options);
       out->program = program;
       out->words = std::move(read->words);
+      if (out->cluster->is_guest()) return out;
       fmt::print(stderr, "{} listens: {}\n", out->cluster->self().name, out->cluster->address());
       return out;
     } catch (const refused& failure) {
@@ -88,6 +89,7 @@ node::~node() = default;
 std::string node::name() const { return cluster()->self().name; }
 const std::string& node::address() const noexcept { return cluster()->address(); }
 std::uint16_t node::port() const {
+  if (cluster()->is_guest()) return 0;
   const auto endpoints = config::parse_endpoints(address(), config::cluster_transports);
   return static_cast<std::uint16_t>(std::stoi(endpoints.value().front().port));
 }
@@ -105,6 +107,7 @@ int node::run() {
       });
   if (!watcher) return 0;  // the system stops already
   cluster()->subscribe(*watcher);
+  cluster()->set_ready();
   parts_->stop.wait([] { std::fflush(stdout); });
 
   const auto members = cluster()->members();

@@ -37,10 +37,10 @@ struct node_options {
 /// forced to leave comes back. The destructor leaves the cluster gracefully, and stops all actors.
 class node : public service_host {
  public:
-  /// Takes `--name`, `--listen`, `--seed`, `--config` and properties from the command line, and says on standard error
-  /// where the node listens. What `settings` set wins, except for their `properties`. This constructor ends the
-  /// process: with 0 after `--help`, and after one line on standard error with 2 for wrong usage or 1 if it cannot
-  /// join.
+  /// Takes `--name`, `--listen`, `--seed`, `--guest`, `--config` and properties from the command line, and says on
+  /// standard error where the node listens. What `settings` set wins, except for their `properties`. This constructor
+  /// ends the process: with 0 after `--help`, and after one line on standard error with 2 for wrong usage or 1 if it
+  /// cannot join.
   node(int argc, const char* const* argv, muster::cluster::join_options settings, const node_options& options = {});
   node(int argc, const char* const* argv);
   /// For a program that reads its own command line. Throws `refused`.
@@ -52,14 +52,15 @@ class node : public service_host {
   [[nodiscard]] std::string name() const;
   /// What other nodes take as `--seed`.
   [[nodiscard]] const std::string& address() const noexcept;
-  /// The port of that address, for a program that registers itself as its cluster's seed.
+  /// The port of that address, for a program that registers itself as its cluster's seed. 0 on a guest.
   [[nodiscard]] std::uint16_t port() const;
   /// The words of the command line that are no options, and all after `--`. See `leaves_unknown_options`.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
-  /// Flushes standard output, and waits for SIGINT, SIGTERM or `stop`. Then it leaves the cluster and stops all actors.
-  /// Only during the wait does it handle these signals. Returns an exit status: 1, after a line on standard error, if
-  /// the node was forced to leave for good or an actor has not stopped in time. Only one node of a process may wait.
+  /// Ends the wait of `holds_readiness`, flushes standard output, and waits for SIGINT, SIGTERM or `stop`. Then it
+  /// leaves the cluster and stops all actors. Only during the wait does it handle these signals. Returns an exit
+  /// status: 1, after a line on standard error, if the node was forced to leave for good or an actor has not stopped in
+  /// time. Only one node of a process may wait.
   int run();
   /// Ends a current or later `run`. Any thread or actor may call it.
   void stop() const noexcept;

@@ -24,6 +24,15 @@ result<node_arguments> read_node_arguments(std::span<const std::string> argument
   for (auto next = arguments.begin(); next != arguments.end();) {
     const std::string& word = *next++;
     if (word == "--help" || word == "-h") return node_arguments{.asks_for_help = true};
+    if (word == "--guest") {
+      // A program that reads its own options may have one of this name.
+      if (leaves_unknown_options) {
+        out.words.push_back(word);
+      } else {
+        out.properties["cluster.guest"] = "true";
+      }
+      continue;
+    }
     if (word == "--") {
       out.words.insert(out.words.end(), next, arguments.end());
       break;
@@ -65,6 +74,7 @@ Runs one node of a cluster.
   --listen HOST:PORT  Where it listens (default: a free port of loopback, which only this machine reaches).
   --seed HOST:PORT    A node of the cluster to join; may be repeated. Without one, this node starts a cluster.
   --seed service:NAME The nodes that the agent on this machine lists under NAME.
+  --guest             Call the cluster through a seed, without being a member. Such a node does not listen.
   --config FILE       Read settings from this file. The command line wins over it.
   --cluster.http=HOST:PORT
                       Serve /metrics, /ready, /live and /actors there (default: nowhere).

@@ -34,9 +34,10 @@ class instance_reader {
         log_{std::move(log)},
         instances_{std::move(instances)},
         seed_{std::string{service_seed_prefix} + plan.seed_service},
+        listen_{endpoints_at(plan.transport_options.listen).front()},
         may_move_{plan.node.rejoin && plan.transport_options.published.empty()},
         has_default_address_{plan.has_default_address} {
-    const auto host = endpoints_at(plan.transport_options.listen).front().host.value_or("*");
+    const auto host = listen_.host.value_or("*");
     if (net::is_wildcard(host)) wildcard_ = host == "0.0.0.0" ? host : "::";
   }
 
@@ -44,7 +45,7 @@ class instance_reader {
     const auto instances = instances_();
     if (!instances) return {};  // the client logs why
     check_for_hope(*instances);
-    const auto own = endpoints_at(own_address).front();
+    const auto own = own_address.empty() ? listen_ : endpoints_at(own_address).front();  // a guest has no address
     const auto own_names = listed_names_of(own_address);
     const auto own_hosts = wildcard_.empty() ? std::vector<std::string>{} : net::interface_addresses(wildcard_);
     std::vector<std::string> out;
@@ -97,6 +98,7 @@ class instance_reader {
   const std::shared_ptr<event_log> log_;
   const config::instance_list instances_;
   const std::string seed_;
+  const config::endpoint_text listen_;
   const bool may_move_;
   bool has_default_address_;  ///< until that has been logged
   std::string wildcard_;      ///< empty unless the node listens at all addresses of its machine

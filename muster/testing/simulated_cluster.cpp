@@ -58,11 +58,17 @@ void simulated_cluster::add(const std::string& name) {
   start(name);
 }
 
+void simulated_cluster::add_guest(const std::string& name) {
+  if (std::ranges::count(nodes_, name, &simulated_node::name) == 0) guests_.insert(name);
+  add(name);
+}
+
 void simulated_cluster::start(const std::string& name) {
   executors_.push_back(std::make_shared<sim::process_executor>(clock_, random_()));
   simulated_node& node = nodes_.emplace_back(name, executors_.back());
   // A node's age comes from its wall clock. Of the nodes that start at one instant, the first must be the oldest.
   const instant wall_clock = clock_.now() + std::chrono::milliseconds{nodes_.size()};
+  node_options_.guest = guests_.contains(name);
   node.cluster = cluster::join(node.system, node_options_, sim::attach(network_, name, wall_clock, random_()));
   on_start_(node);
 }

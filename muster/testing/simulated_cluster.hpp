@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -72,6 +73,8 @@ class simulated_cluster {
 
   /// Starts a node with a new name.
   void add(const std::string& name);
+  /// The same for a guest.
+  void add_guest(const std::string& name);
   /// As `kill -9`: the node's actors run no more, not even `on_stop`, and its peers see their connections break.
   void kill(std::string_view name);
   /// Kills the node if it still runs, and starts a new process with its name.
@@ -91,6 +94,7 @@ class simulated_cluster {
 
   const program on_start_;
   cluster::options node_options_;
+  std::set<std::string> guests_;
   prng random_;
   sim::scheduler clock_;
   cluster::testing::memory_network network_;

@@ -465,7 +465,7 @@ void node::tell(process& sender, const actor_address& target, std::uint64_t numb
   for (auto octet = content.rbegin(); octet != content.rend(); ++octet, number >>= 8U) {
     *octet = static_cast<std::uint8_t>(number);
   }
-  sender.core->handle_tell(target, "sim.numbered", std::move(content));
+  sender.core->actors().tell(target, "sim.numbered", std::move(content));
 }
 
 void node::tell_by_listing(const any_key& key, const std::string& name) {
@@ -519,7 +519,7 @@ void node::unwatch() {
     env_.log.line(env_.clock.now(), name_, "stops watching {} ({})", chosen_watch.target(), number);
     env_.checks.watches().on_unwatch(index_, number);
     proc.local_actors.forget(number);
-    if (!sabotaged(sabotage::forgets_unwatches)) proc.core->handle_unwatch(chosen_watch, local_now());
+    if (!sabotaged(sabotage::forgets_unwatches)) proc.core->actors().unwatch(chosen_watch, local_now());
   });
 }
 
@@ -539,7 +539,7 @@ void node::stop_watchable(std::size_t index) {
 void node::report_actor_end(const cluster::actor_key& key) {
   post_to_node([this, key](process& proc) {
     // The cluster node learns of the end only if it still watches the actor.
-    if (proc.local_actors.take_watch(key)) proc.core->handle_local_ended(key, local_now());
+    if (proc.local_actors.take_watch(key)) proc.core->actors().handle_local_ended(key, local_now());
   });
 }
 

@@ -9,6 +9,7 @@ import signal
 import subprocess
 import unittest
 
+from support.certificates import Authority
 from support.commands import muster, run
 from support.conversations import KEY
 from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
@@ -18,6 +19,7 @@ from support.objects import wait_active_slaves
 from support.placement_test import start_serving, wait_served
 from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
+import test_callers as callers
 import test_routing as routing
 
 for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_4", "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
@@ -46,6 +48,27 @@ class ClusterTest(unittest.TestCase):
         node.tell(f"register {KEY} of-{name}", f"register kept of-{name}-too --keep")
         node.subscribe(KEY)
         return node
+
+    def test_a_guest_is_told_that_its_seed_is_old_and_lists_its_actors_through_a_new_one(self):
+        old, new = self.start("A", self.released), self.start("B", MUSTER)
+        self.check([old, new])
+        self.assertIn("before 0.6.0", muster("receptionist", "keys", "--seed", old.endpoint, status=1))
+        self.assertIn("A/user/of-A", muster("receptionist", "find", KEY, "--seed", new.endpoint))
+
+    def test_a_derived_name_is_refused_while_an_old_member_exists(self):
+        cluster = self.enterContext(Cluster("ssl"))
+        authority = Authority(cluster.directory, "shop")
+        old, new = (cluster.add(name, **authority.issue(name)) for name in "AB")
+        old.program = self.released
+        wait_all_reachable(old.start(), new.start())
+        certificate = authority.issue("till")
+        for seed in (old, new):
+            refused = callers.start_unnamed(cluster, seed, certificate)
+            self.assertEqual(refused.wait_end(), 1)
+            self.assertIn(f"{old.endpoint} runs a release before 0.6.0", refused.errors())
+        old.quit()
+        wait_all_reachable(new)
+        callers.start_unnamed(cluster, new, certificate).wait_event("joined")
 
     def check(self, nodes):
         """Checks that all nodes have the same listings, and that the messages of each node reach all nodes."""

@@ -23,14 +23,6 @@ constexpr std::chrono::milliseconds lost_count_retry_delay{100};
 /// Keeps a `keys` event small enough for the output buffer.
 constexpr std::size_t keys_shown_max = 1000;
 
-json::object member_fields(std::string_view status, const actor_node& node, std::string_view address) {
-  json::object out;
-  out["status"] = json::string_view{status.data(), status.size()};
-  for (const auto& [key, value] : to_json(node)) out[key] = value;
-  out["address"] = api::to_json_text(address);
-  return out;
-}
-
 json::object key_and_ref(const any_key& key, const any_ref& ref) {
   json::object out;
   out["key"] = api::to_json_text(key.id());
@@ -86,20 +78,7 @@ void console::show_error(std::size_t line, std::string_view message) {
 }
 
 void console::show_listing(const any_listing& listing, const json::object& extra_fields) {
-  json::array refs;
-  json::array all_refs;
-  for (const auto& registration : listing.entries()) {
-    json::object entry = to_json(registration.ref.address());
-    entry["type"] = api::to_json_text(registration.type);
-    if (registration.is_reachable) refs.push_back(entry);
-    all_refs.push_back(std::move(entry));
-  }
-  json::object fields;
-  fields["key"] = api::to_json_text(listing.key.id());
-  for (const auto& [key, value] : extra_fields) fields[key] = value;
-  fields["refs"] = std::move(refs);
-  fields["all_refs"] = std::move(all_refs);
-  show({"listing", std::move(fields)});
+  show({"listing", listing_fields(listing, extra_fields)});
 }
 
 void console::show_rejection(const any_subscribe_rejected& answer, const any_ref* subscriber) {
@@ -267,6 +246,7 @@ void console::handle(const cluster::member_news& news) {
   if (snapshot.phase == cluster::phase::joined) {
     json::object fields = to_json(snapshot.self);
     fields["members"] = snapshot.members.size();
+    result_.has_joined = true;
     show({"joined", std::move(fields)});
   }
   if (snapshot.phase == cluster::phase::ended) {
@@ -474,6 +454,7 @@ void console::run(std::size_t line, const show_commands&) {
 
 void console::begin_shutdown(console_result outcome) {
   if (std::exchange(is_shutting_down_, true)) return;
+  outcome.has_joined = result_.has_joined;
   result_ = std::move(outcome);
   was_asked_to_leave_ = true;
   self_->after(leave_timeout, node_left{.is_for_shutdown = true});

@@ -73,6 +73,7 @@ using console_message =
 struct console_result {
   bool is_failure{false};
   std::string reason;  ///< the error message, after a failure
+  bool has_joined{false};
 };
 
 struct console_options {

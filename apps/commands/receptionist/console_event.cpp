@@ -96,6 +96,32 @@ json::object to_json(const actor_node& node) {
   return out;
 }
 
+json::object member_fields(std::string_view status, const actor_node& node, std::string_view address) {
+  json::object out;
+  out["status"] = json::string_view{status.data(), status.size()};
+  for (const auto& [key, value] : to_json(node)) out[key] = value;
+  out["address"] = api::to_json_text(address);
+  return out;
+}
+
+json::object listing_fields(const any_listing& listing, const json::object& extra_fields) {
+  json::array refs;
+  json::array all_refs;
+  for (const auto& registration : listing.entries()) {
+    json::object entry = to_json(registration.ref.address());
+    entry["type"] = api::to_json_text(registration.type);
+    if (registration.is_reachable) refs.push_back(entry);
+    all_refs.push_back(std::move(entry));
+  }
+  json::object fields;
+  fields["key"] = api::to_json_text(listing.key.id());
+  for (const auto& [key, value] : extra_fields) fields[key] = value;
+  fields["refs"] = std::move(refs);
+  fields["all_refs"] = std::move(all_refs);
+  fields["complete"] = listing.is_complete();
+  return fields;
+}
+
 std::string to_json_line(const console_event& entry, instant now) {
   json::object line;
   line.reserve(entry.fields.size() + 2);

@@ -10,6 +10,7 @@
 #include "muster/actor/actor_ref.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
+#include "muster/receptionist/any_listing.hpp"
 
 namespace muster::apps {
 
@@ -40,6 +41,11 @@ class event_sink {
 /// Formats the address as `{"node":…,"node_incarnation":…,"path":…,"incarnation":…}`.
 [[nodiscard]] boost::json::object to_json(const actor_address& address);
 [[nodiscard]] boost::json::object to_json(const actor_node& node);
+
+[[nodiscard]] boost::json::object member_fields(std::string_view status, const actor_node& node,
+                                                std::string_view address);
+/// The key, then `extra_fields`, then the actors.
+[[nodiscard]] boost::json::object listing_fields(const any_listing& listing, const boost::json::object& extra_fields);
 
 /// Formats the event as `{"event":"listing",…,"t_us":1234}`, without a line feed.
 [[nodiscard]] std::string to_json_line(const console_event& entry, instant now);

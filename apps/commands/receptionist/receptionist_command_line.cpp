@@ -42,6 +42,45 @@ page_section console_commands_section() {
            {"help", "Show this list."}}};
 }
 
+verb_parser& add_query(verb_parser& command, receptionist_command_line& line,
+                       receptionist_command_line::action requested, const std::string& name, std::string summary,
+                       std::string example) {
+  verb_parser& verb = command.add_verb(name, std::move(summary));
+  verb.manual = {
+      .description =
+          "It asks as a guest, so it joins no cluster and opens no port. Give the cluster's name and TLS as "
+          "properties, such as --cluster.name=shop.",
+      .examples = std::move(example),
+      .exit_status =
+          "0 the answer is complete, even if it is empty; 1 otherwise. One line on standard error says why."};
+  verb.add_value("--seed", "ENDPOINT", line.seeds,
+                 "A member of the cluster, as HOST:PORT, or service:NAME. May be repeated.");
+  verb.add_value("--config", "FILE", line.file, "A configuration file, such as that of a member.");
+  verb.add_value("--timeout", "TIME", line.timeout,
+                 "Keep trying for this long. Default: 5s, or until all seeds have refused.");
+  add_json_option(verb, line.writes_json, "Write one JSON object.");
+  verb.accept_properties(line.properties);
+  verb.on_parsed([&line, requested] {
+    line.requested = requested;
+    return result<void>{};
+  });
+  return verb;
+}
+
+void declare_queries(verb_parser& verb, receptionist_command_line& line) {
+  using action = receptionist_command_line::action;
+  add_query(verb, line, action::find, "find", "Print the actors under a key, and end.",
+            "{program} printers --seed 10.0.0.1:4070")
+      .add_operand("KEY", line.key, "The key.");
+  add_query(verb, line, action::keys, "keys", "Print the keys that have actors, and end.",
+            "{program} --seed 10.0.0.1:4070")
+      .add_operand("PREFIX", line.key, "Only the keys that begin with this.")
+      ->required(false);
+  add_query(verb, line, action::members, "members", "Print the members of a cluster, and end.",
+            "{program} --seed 10.0.0.1:4070");
+  verb.on_parsed([] { return result<void>{}; });  // the command runs without a verb too
+}
+
 }  // namespace
 
 void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
@@ -50,7 +89,7 @@ void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
       .description =
           "Its receptionist lists actors by key. Use it by hand or from scripts. It reads commands from standard "
           "input, and writes events and answers to standard output. Its log goes to standard error.",
-      .usage = {"--name NAME [OPTIONS] [--Name=Value...]"},
+      .usage = {"--name NAME [OPTIONS] [--Name=Value...]", "find KEY | keys [PREFIX] | members  --seed HOST:PORT"},
       .sections = {console_commands_section(),
                    {"Properties",
                     "Give any property of the cluster, of Ice or of IceSSL as --Name=Value, such as "
@@ -60,10 +99,11 @@ void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
       .examples = receptionist_examples,
       .exit_status =
           "0 stopped on request; 1 an option or the configuration is invalid, the start failed, the node was forced to "
-          "leave the cluster, or its output was closed. One line on standard error says why."};
+          "leave the cluster, a script has asked before any seed had answered, or its output was closed. One line on "
+          "standard error says why."};
   verb.add_value("--name", "NAME", line.name,
                  "This node's name, unique in the cluster. It sets cluster.node-name, and is required unless a seed is "
-                 "service:NAME.");
+                 "service:NAME or the node has a certificate.");
   verb.add_value("--listen", "ENDPOINTS", line.listen,
                  "The Ice endpoints at which other nodes connect to this one, such as `tcp -h 127.0.0.1 -p 4070` or "
                  "`ssl -p 4070`. It sets cluster.listen. Default: a free port of the loopback address.");
@@ -75,6 +115,7 @@ void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
   verb.add_flag("--stay", line.stays, "Keep running after the end of the input, as a program of `muster run` must.");
   add_json_option(verb, line.writes_json, "Write one JSON object on each line, for scripts.");
   add_help_and_version_flags(verb);
+  declare_queries(verb, line);
 }
 
 result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
@@ -82,9 +123,15 @@ result<receptionist_command_line> parse_receptionist_command_line(std::string_vi
   receptionist_command_line line;
   verb_parser verb{std::string{program}};
   declare_receptionist(verb, line);
-  auto properties = parse_arguments(
-      verb, program, arguments,
-      "not expected here; commands come on standard input, and a property is given as --Name=Value in one argument");
+  if (verb_parser* const query = arguments.empty() ? nullptr : verb.find_verb(arguments.front())) {
+    auto help = query->read(arguments.subspan(1));
+    if (!help) return fail(std::move(help).error());
+    line.help = *std::move(help);
+    return line;
+  }
+  auto properties = parse_arguments(verb, program, arguments,
+                                    "not expected here; a verb comes first, commands come on standard input, and a "
+                                    "property is given as --Name=Value in one argument");
   if (!properties) return fail(std::move(properties).error());
 
   line.properties = *std::move(properties);
@@ -120,9 +167,12 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
     }
   }
   // By default, log only warnings and errors. On a terminal, routine log lines would clutter the program's output.
-  merged.try_emplace(std::string{log_level_property}, "warning");
-  // The copies of a service have one command line, so their names are generated.
-  if (value_of(merged, "cluster.node-name").empty() && !value_of(merged, "cluster.seeds").starts_with("service:")) {
+  merged.try_emplace(std::string{log_level_property}, line.is_query() ? "error" : "warning");
+  if (line.is_query()) return merged;
+  // The copies of a service have one command line, and so do processes with one certificate.
+  const bool generates_name =
+      value_of(merged, "cluster.seeds").starts_with("service:") || !value_of(merged, "IceSSL.CertFile").empty();
+  if (value_of(merged, "cluster.node-name").empty() && !generates_name) {
     return fail(errc::invalid_argument,
                 "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
   }

@@ -16,7 +16,7 @@ class verb_parser;
 
 /// The parsed command line of `muster receptionist`.
 struct receptionist_command_line {
-  enum class action { run, show_help, show_version };
+  enum class action { run, show_help, show_version, find, keys, members };
 
   action requested{action::run};
   std::string name;                 ///< --name
@@ -27,6 +27,11 @@ struct receptionist_command_line {
   bool writes_json{};               ///< --json
   /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
   std::vector<std::pair<std::string, std::string>> properties;
+  std::string key;      ///< of `find`, or the prefix of `keys`
+  std::string timeout;  ///< --timeout
+  std::string help;     ///< of a verb
+
+  [[nodiscard]] bool is_query() const noexcept { return requested >= action::find; }
 };
 
 /// Parses the arguments after `muster receptionist`. `program` is the program's name in error messages. Fails with

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "apps/commands/receptionist/cluster_query.hpp"
 #include "apps/commands/receptionist/console.hpp"
 #include "apps/commands/receptionist/console_output.hpp"
 #include "apps/commands/receptionist/receptionist_command_line.hpp"
@@ -50,6 +51,34 @@ result<config::property_map> load_receptionist_properties(const config::receptio
 
 bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
 
+/// Holds the first command that asks about the cluster back until the node has the registrations. A script sends it
+/// before the node has joined. Only the thread that reads the input calls `pass`.
+class first_question {
+ public:
+  explicit first_question(receptionist::handle services) : services_{std::move(services)} {}
+
+  void pass(std::string_view line) {
+    const auto command = has_waited_ ? std::nullopt : parse_console_command(line).value_or(std::nullopt);
+    if (!command) return;
+    has_waited_ = holds<leave_cluster, quit_console>(*command);
+    if (!holds<find_key, send_text, watch_key, show_keys, show_members>(*command)) return;
+    has_waited_ = true;
+    const auto found = services_.find_complete(any_key{}).get();
+    is_unanswered_ = !found && found.error().code == errc::timed_out;
+  }
+  [[nodiscard]] bool is_unanswered() const noexcept { return is_unanswered_; }
+
+ private:
+  template <typename... Commands>
+  [[nodiscard]] static bool holds(const console_command& command) {
+    return (std::holds_alternative<Commands>(command) || ...);
+  }
+
+  const receptionist::handle services_;
+  bool has_waited_{false};
+  bool is_unanswered_{false};
+};
+
 /// Joins the cluster and feeds standard input to the `console` actor, which runs the user's commands. Returns when that
 /// actor has finished. The order of the local variables matters: each must outlive the later ones that use it.
 result<console_result> run_cluster_node(const config::property_map& properties,
@@ -66,6 +95,9 @@ result<console_result> run_cluster_node(const config::property_map& properties,
   actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
   auto node = cluster::try_join(system, {.properties = properties});
   if (!node) return fail(std::move(node).error());
+  if ((*node)->is_guest()) {
+    return fail(errc::invalid_argument, "the console is a member; only find, keys and members run as guests");
+  }
   auto local_receptionist = receptionist::try_start(system, *node, receptionist::options{}.configuration(properties));
   if (!local_receptionist) return fail(std::move(local_receptionist).error());
 
@@ -83,9 +115,11 @@ result<console_result> run_cluster_node(const config::property_map& properties,
   auto signals = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP},
                                             [console_ref](int) { console_ref.tell(console_message{end_console{}}); });
   if (!signals) return fail(std::move(signals).error());
+  first_question question{*local_receptionist};
   auto input = os::line_reader::start({.fd = STDIN_FILENO,
                                        .on_line =
-                                           [console_ref](os::line_reader::line read) {
+                                           [console_ref, &question](os::line_reader::line read) {
+                                             question.pass(read.text);
                                              console_ref.tell(console_line{read.number, std::move(read.text),
                                                                            read.is_too_long, std::move(read.permit)});
                                            },
@@ -97,6 +131,9 @@ result<console_result> run_cluster_node(const config::property_map& properties,
 
   auto outcome = end_promise.get_future().get();
   input->reset();  // stops the thread that reads standard input
+  if (question.is_unanswered() && !outcome.is_failure && !outcome.has_joined) {
+    outcome = {/*is_failure=*/true, "no seed has answered, so the answers above are incomplete"};
+  }
   // The node has left the cluster. Do not report the dead letters that its actors cause while they stop.
   system.dead_letters().close();
   if (const auto stopped = system.shutdown(shutdown_timeout); !stopped) {
@@ -119,7 +156,11 @@ int run(const config::run_receptionist& command) {
   switch (line->requested) {
     case action::show_help: fmt::print("{}", config::receptionist_help(receptionist_program)); return 0;
     case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
-    case action::run: break;
+    default: break;
+  }
+  if (!line->help.empty()) {
+    fmt::print("{}", line->help);
+    return 0;
   }
   auto properties = load_receptionist_properties(*line);
   if (!properties) return fail_command(properties.error());
@@ -128,9 +169,15 @@ int run(const config::run_receptionist& command) {
 
   // Block the signals before any thread starts, so that every thread inherits the signal mask.
   os::ignore_write_signals();
-  os::block_signals({SIGINT, SIGTERM, SIGHUP});
+  if (!line->is_query()) os::block_signals({SIGINT, SIGTERM, SIGHUP});
   const auto log = os::log::open(*log_settings);
   if (!log) return fail_command(log.error());
+  if (line->is_query()) {
+    const auto answer = query_cluster(*line, *std::move(properties), **log);
+    if (!answer) return fail_command(answer.error());
+    const bool is_written = std::fputs(answer->c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
+    return is_written ? 0 : fail_command({errc::io_error, "the answer could not be written"});
+  }
   const auto outcome = run_cluster_node(*properties, *line, **log);
   if (!outcome) return fail_command(outcome.error());
   if (!outcome->is_failure) return 0;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "muster/cluster/node_names.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/cluster/node_certificate.hpp"
@@ -148,7 +149,8 @@ bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
 cluster_link::close_reason cluster_link::reason_to_reject(const std::string& expected_name) const {
   if (expected_name.empty()) return close_reason::none;
   if (is_own_address_) return close_reason::own_address;
-  return context_->is_secure && peer_name_ != expected_name ? close_reason::misnamed : close_reason::none;
+  return context_->is_secure && peer_name_ != cluster::stem_of(expected_name) ? close_reason::misnamed
+                                                                              : close_reason::none;
 }
 
 void cluster_link::reject(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,

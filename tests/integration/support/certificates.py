@@ -39,11 +39,12 @@ class Authority:
     def _new_key(self, name):
         _openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", self.path(f"{name}.key"))
 
-    def issue(self, common_name, days=2):
+    def issue(self, common_name, days=2, for_guests=False):
         """Makes a certificate (an expired one if `days` < 0), and returns the IceSSL properties that use it."""
         self._new_key(common_name)
         request = self.path(f"{common_name}.csr")
-        _openssl("req", "-new", "-key", self.path(f"{common_name}.key"), "-subj", f"/O=Test/CN={common_name}",
+        prefix = r"guest\/" if for_guests else ""
+        _openssl("req", "-new", "-key", self.path(f"{common_name}.key"), "-subj", f"/O=Test/CN={prefix}{common_name}",
                  "-out", request)
         _openssl("x509", "-req", "-in", request, "-CA", self.path("ca.pem"), "-CAkey", self.path("ca.key"),
                  "-CAcreateserial", "-days", str(max(days, 0)), "-extfile", self.path("extensions"),

@@ -1,0 +1,85 @@
+#include "muster/cluster/gathering.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "muster/base/format.hpp"
+
+namespace muster::cluster {
+namespace {
+
+/// How long the other seeds have after the first, and how often a late member is greeted.
+constexpr duration round_interval = std::chrono::milliseconds{200};
+constexpr duration first_calls_time = std::chrono::milliseconds{500};
+constexpr int transfer_factor = 5;
+
+}  // namespace
+
+gathering::gathering(const options& settings, std::string_view own_address, instant now)
+    : timeout_{settings.gather_timeout},
+      greetings_left_{settings.gossip.push_peers_max + 1},
+      first_calls_end_{now + first_calls_time},
+      seeds_{settings.seeds} {
+  handle_seed(own_address);
+}
+
+void gathering::handle_seed(std::string_view address) {
+  if (seeds_.empty()) return;
+  // An address is a list of endpoints, and a seed is one endpoint.
+  const std::string endpoints = fmt::format(":{}:", address);
+  std::erase_if(seeds_, [&](const std::string& seed) { return endpoints.find(':' + seed + ':') != std::string::npos; });
+}
+
+void gathering::handle_joined(instant now) {
+  if (stage_ != stage::joining) return;
+  stage_ = stage::awaits_seeds;
+  joined_at_ = now;
+  next_round_ = now + round_interval;
+}
+
+void gathering::handle_reachable(const gossip::origin_id& member) {
+  if (is_done() || greetings_left_ == 0) return;
+  members_.try_emplace(member);
+  if (--greetings_left_ == 0) members_.clear();
+}
+
+void gathering::handle_greeting(const gossip::origin_id& member, gossip::version version) {
+  // The first version counts, or a member that keeps registering would never be done.
+  if (const auto found = members_.find(member); found != members_.end() && !found->second) found->second = version;
+}
+
+bool gathering::advance(gossip::replicator& registrations, instant now) {
+  if (stage_ == stage::joining || is_done()) return false;
+  std::erase_if(members_, [&](const auto& member) {
+    if (!member.second) return false;
+    const auto stored = registrations.status_of(member.first.node);
+    return (stored ? stored->version : gossip::version{0}) >= *member.second;
+  });
+  if (seeds_.empty() || now >= next_round_) stage_ = stage::awaits_members;
+  if (stage_ == stage::awaits_members && !must_wait(registrations, now)) {
+    stage_ = stage::done;
+    next_round_ = instant_never;
+    return true;
+  }
+  if (now >= next_round_) {
+    next_round_ = now + round_interval;
+    for (const auto& [member, version] : members_) registrations.greet(member);
+  }
+  return false;
+}
+
+bool gathering::must_wait(const gossip::replicator& registrations, instant now) const {
+  const bool is_receiving = registrations.has_slices() ||
+                            std::ranges::any_of(members_, [](const auto& member) { return member.second.has_value(); });
+  if (is_receiving) return (now - joined_at_) / transfer_factor < timeout_;
+  return (!members_.empty() || greetings_left_ == 0) && now - joined_at_ < timeout_;
+}
+
+std::vector<std::string> gathering::awaited_names() const {
+  std::vector<std::string> names;
+  names.reserve(members_.size());
+  for (const auto& [member, version] : members_) names.emplace_back(member.node.view());
+  return names;
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/cluster/options.hpp"
+#include "muster/gossip/replicator.hpp"
+
+namespace muster::cluster {
+
+/// Finds the moment at which a node that joins has the registrations of all reachable members. It does no I/O. Internal
+/// to this folder.
+///
+///     joining -> awaits_seeds -> awaits_members -> done
+///
+/// The first seed that answers may be a newcomer too, so the others get a moment to name their members. Each member
+/// greets a new peer with the version of its registrations, and the node waits until it has that version.
+class gathering {
+ public:
+  gathering(const options& settings, std::string_view own_address, instant now);
+
+  /// The process at this address has sent its members, or cannot be reached.
+  void handle_seed(std::string_view address);
+  void handle_joined(instant now);
+  void handle_reachable(const gossip::origin_id& member);
+  void handle_lost(const gossip::origin_id& member) { members_.erase(member); }
+  void handle_greeting(const gossip::origin_id& member, gossip::version version);
+  /// Greets the members again that are late. Returns true once, when the node is done.
+  [[nodiscard]] bool advance(gossip::replicator& registrations, instant now);
+
+  [[nodiscard]] bool is_done() const noexcept { return stage_ == stage::done; }
+  [[nodiscard]] instant next_deadline() const noexcept { return next_round_; }
+  /// The node should not end before this time, because a seed may be admitting it.
+  [[nodiscard]] instant calls_seeds_until() const noexcept {
+    return stage_ == stage::joining && !seeds_.empty() ? first_calls_end_ : instant::min();
+  }
+  /// The members whose registrations are missing.
+  [[nodiscard]] std::vector<std::string> awaited_names() const;
+
+ private:
+  enum class stage : std::uint8_t { joining, awaits_seeds, awaits_members, done };
+
+  [[nodiscard]] bool must_wait(const gossip::replicator& registrations, instant now) const;
+
+  duration timeout_;
+  std::size_t greetings_left_;  // gossip greets only that many members; with more, the node waits for `timeout_`
+  stage stage_{stage::joining};
+  instant first_calls_end_;
+  instant joined_at_{};
+  instant next_round_{instant_never};
+  std::vector<std::string> seeds_;
+  std::map<gossip::origin_id, std::optional<gossip::version>> members_;  // the version comes with the greeting
+};
+
+}  // namespace muster::cluster

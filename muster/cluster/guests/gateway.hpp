@@ -1,0 +1,59 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "muster/cluster/node_state.hpp"
+
+namespace muster::cluster::guests {
+
+class relay;
+
+struct gateway_figures {
+  std::size_t connected{0};
+  std::size_t limit{0};
+  std::uint64_t refused{0};
+};
+
+/// All that a member's node knows of guests. It starts a `relay` and a `gateway_actor` when it first hears of a guest,
+/// so a cluster without guests pays nothing. Thread-safe.
+class gateway {
+ public:
+  gateway(actor_system& system, options settings, std::weak_ptr<node_state> member);
+
+  /// Returns false unless the frame is a signal that its sender may send.
+  [[nodiscard]] bool handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name);
+  void handle_line_ended(std::string_view line) const;
+  [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
+  /// Returns false if the `gateway_actor` does not run.
+  bool tell(node_message&& message) const;
+
+  // --- from the node's actor ---
+
+  void handle_effects(const node_core& core, const ready& effects);
+  void handle_leaving() const { tell(node_input::about_guests{member_leaves{}}); }
+  void finish_sending(std::function<void()> on_done) const;
+  void close();
+
+  /// Whether a guest may send messages to this member.
+  [[nodiscard]] bool has_callers() const;
+  [[nodiscard]] gateway_figures figures() const;
+
+ private:
+  struct shared {
+    std::shared_ptr<relay> running;
+    std::weak_ptr<node_state> member;  ///< empty after `close`
+  };
+
+  [[nodiscard]] std::shared_ptr<relay> running() const;
+  /// Null if the node or its system has ended.
+  [[nodiscard]] std::shared_ptr<relay> start();
+  void stop();
+
+  actor_system& system_;
+  const options options_;
+  actor_kernel::guarded<shared> shared_;
+};
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "muster/cluster/guests/relay.hpp"
+#include "muster/cluster/guests/tunnel_actor.hpp"
+
+namespace muster::cluster::guests {
+
+/// The members as a guest of this node sees them. Call it in the node's actor.
+[[nodiscard]] member_list list_members(const node_core& core);
+
+/// Keeps a member's links to guests, and tells its own guests of the members and of the keys that they follow. It is
+/// not the node's actor, so that no number of guests delays the failure detector.
+class gateway_actor final : public tunnel_actor {
+ public:
+  gateway_actor(std::reference_wrapper<actor_system> system, options settings, actor_node self,
+                std::shared_ptr<node_state> member, std::shared_ptr<relay> ways,
+                std::shared_ptr<const arrivals> incoming);
+
+  void on_stop(context& self) override;
+
+ private:
+  struct follower {
+    std::uint64_t visit{0};
+    std::set<std::string> keys{};
+  };
+
+  void handle_input(context& self, node_message& message) override;
+  void handle_notice(context& self, const actor_node& peer, notice& received) override;
+  void handle_lost_notice(const actor_node& peer) override;
+  instant advance(context& self) override;
+  send_outcome send_frame(const std::string& peer, byte_view frame) override { return relay_->send(peer, frame); }
+
+  void handle_answer(const looked_up& found);
+  void handle_changes(const cluster_changed& update);
+  void inform(const std::string& guest, const notice_content& content);
+  void drop_key(const std::string& guest, const std::string& key);
+  void drop_keys(const std::string& guest, const follower& known);
+  void close_link(const actor_node& guest);
+
+  const std::shared_ptr<node_state> member_;
+  const std::shared_ptr<relay> relay_;
+  std::map<std::string, follower> followers_;
+  /// The followers that have got a key's rows, and so need its changes.
+  std::map<std::string, std::set<std::string>, std::less<>> informed_;
+  instant next_sweep_{};
+};
+
+}  // namespace muster::cluster::guests

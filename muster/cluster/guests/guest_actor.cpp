@@ -1,0 +1,238 @@
+#include "muster/cluster/guests/guest_actor.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "muster/actor/settling.hpp"
+#include "muster/base/overloaded.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/cluster/guests/guest_listeners.hpp"
+#include "muster/cluster/guests/line_reader.hpp"
+#include "muster/cluster/guests/tunnel_actor.hpp"
+#include "muster/cluster/guests/visits.hpp"
+#include "muster/cluster/path_messages.hpp"
+#include "muster/membership/bounds.hpp"
+#include "muster/membership/member.hpp"
+
+namespace muster::cluster::guests {
+namespace {
+
+class guest_actor final : public tunnel_actor {
+ public:
+  guest_actor(std::reference_wrapper<actor_system> system, options settings, actor_node self,
+              std::shared_ptr<node_state> state, std::shared_ptr<const arrivals> incoming,
+              std::shared_ptr<transport> over, std::shared_ptr<line_reader> reader)
+      : tunnel_actor{system, std::move(settings), std::move(self), std::move(state), std::move(incoming)},
+        over_{std::move(over)},
+        reader_{std::move(reader)} {}
+
+  void on_stop(context& self) override {
+    tunnel_actor::on_stop(self);
+    if (const welcomed* const visit = visits_.current()) {
+      contacted_.erase(visit->gateway.name);
+      for (const std::string& member : contacted_) write(visit->line, signal_kind::bye, member);
+      write(visit->line, signal_kind::bye, visit->gateway.name);  // this one ends the visit
+    }
+    view_.end();
+    listeners_.publish(view_.poll_effects());
+    over_->stop();
+    for (const auto& callback : std::exchange(leave_callbacks_, {})) callback();
+  }
+
+ private:
+  // --- inputs ---
+
+  void handle_input(context& self, node_message& message) override {
+    const auto show = [&](const auto& request) {
+      apply_view(self);
+      listeners_.handle(request);
+    };
+    std::visit(
+        overloaded{[&](node_input::about_guests& about) { handle(self, about.content); },
+                   [&](node_input::subscription& request) { show(request); },
+                   [&](node_input::add_tenant& request) { show(request); },
+                   [&](node_input::run_callback& request) { show(request); },
+                   [&](node_input::drain& request) { request.on_done(); },
+                   [&](node_input::finish_sending& request) { finish_sending(self, std::move(request.on_done)); },
+                   [&](node_input::handed_over&) {
+                     for (auto& on_done : std::exchange(finish_callbacks_, {}))
+                       exchange_.links().finish_sending(std::move(on_done));
+                   },
+                   [&](node_input::leave& request) { leave(std::move(request.when_left)); },
+                   [&](node_input::settled&) { self.stop(); }, [](auto&) {}},
+        message);
+  }
+
+  void handle(context& self, any_input& content) {
+    std::visit(overloaded{[&](welcomed& answer) { visits_.handle_welcome(answer, self.now()); },
+                          [&](line_failed& failure) { visits_.handle_failure(failure, self.now()); },
+                          [&](sought& question) { (void)send_frame(question.member, {}); },
+                          [&](key_wanted& wanted) { view_.follow(wanted.key); },
+                          [&](keys_wanted& wanted) { view_.list_keys(std::move(wanted)); }, [](auto&) {}},
+               content);
+  }
+
+  void handle_notice(context& self, const actor_node& peer, notice& received) override {
+    if (received.visit != visits_.number()) return;
+    std::visit(overloaded{[&](member_list& members) {
+                            view_.handle(peer.name, std::move(members));
+                            apply_view(self);
+                          },
+                          [](request&) {}, [&](auto& rows) { view_.handle(std::move(rows)); }},
+               received.content);
+  }
+
+  void handle_lost_notice(const actor_node& peer) override {
+    const welcomed* const visit = visits_.current();
+    if (visit != nullptr && visit->gateway == peer) reader_->handle_connection_lost(visit->line);
+  }
+
+  // --- the end ---
+
+  void leave(std::function<void()> when_left) {
+    leave_callbacks_.push_back(std::move(when_left));
+    const auto& kernel = system_.kernel();
+    actor_kernel::settle(kernel, kernel->stop_times(), actor_kernel::placed_actors::left_out, [state = state_] {
+      state->tell_with_callback<node_input::finish_sending>([state] { state->tell(node_input::settled{}); });
+    });
+  }
+
+  void finish_sending(const context& self, std::function<void()> on_done) {
+    finish_callbacks_.push_back(std::move(on_done));
+    if (finish_callbacks_.size() == 1) {
+      listeners_.hand_over([own = self.self()] { own.tell(node_input::handed_over{}); });
+    }
+  }
+
+  // --- effects ---
+
+  instant advance(context& self) override {
+    if (reader_->take_traffic()) visits_.handle_traffic(self.now());
+    const visits::effects effects = visits_.poll_effects(self.now());
+    for (const std::string& line : effects.hang_ups) over_->disconnect(line);
+    for (const auto& [line, kind] : effects.calls) write(line, kind);
+    if (effects.has_lost_cluster) view_.handle_lost_cluster();
+    if (effects.has_new_gateway) {
+      update_links(self);
+      view_.handle_new_gateway();
+    }
+    if (effects.reminds_members) {
+      for (const std::string& member : contacted_) (void)send_frame(member, {});
+    }
+    if (std::string obstacle = visits_.obstacle(self.now()); obstacle != view_.snapshot().why_no_gateway) {
+      self.write(obstacle.empty()
+                     ? event{severity::warning, "gateway_found"}.with("node", self_.name)
+                     : event{severity::warning, "gateway_missing"}.with("node", self_.name).with("why", obstacle));
+      view_.set_obstacle(std::move(obstacle));
+    }
+    apply_view(self);
+    return visits_.next_deadline();
+  }
+
+  void apply_view(context& self) {
+    const guest_view::effects effects = view_.poll_effects();
+    if (effects.members_changed) update_links(self);
+    listeners_.publish(effects);
+    for (const auto& [kind, node, address] : effects.events) {
+      if (kind != member_event_kind::left && kind != member_event_kind::removed) continue;
+      contacted_.erase(node.name);
+      usable_.erase(node);
+      forget(node);
+    }
+    const welcomed* const visit = visits_.current();
+    if (visit == nullptr) return;
+    for (const request& asked : effects.requests) {
+      if (!send_notice(visit->gateway.name, visit->visit, asked)) return handle_lost_notice(visit->gateway);
+    }
+  }
+
+  /// Gives each member a link, and the gateway even before it has named the members.
+  void update_links(context& self) {
+    const welcomed* const visit = visits_.current();
+    member_snapshot peers;
+    peers.self = self_;
+    if (visit != nullptr) peers.members.push_back({visit->gateway, visit->gateway.name, /*meta=*/{}});
+    for (const auto& [state, is_hidden, is_old] : view_.members()) {
+      if (visit != nullptr && state.node.name == visit->gateway.name) continue;
+      peers.members.push_back(
+          {state.node, state.node.name, /*meta=*/{}, state.is_reachable && !state.has_broken_link && !is_old});
+    }
+    exchange_.links().handle_members(peers);
+    for (const listed_member& listed : view_.members()) {
+      if (const auto link = listed.is_old ? state_->link_to(listed.state.node) : nullptr) {
+        link->set_release(peer_release::old);
+      }
+    }
+    for (const member& peer : peers.members) {
+      if (peer.is_reachable && usable_.insert(peer.node).second) actors_.handle_node_up(peer.node, self.now());
+      if (peer.is_reachable || usable_.erase(peer.node) == 0) continue;
+      actors_.handle_node_unreachable(peer.node);
+      system_.kernel()->handle_unreachable(peer.node);
+    }
+  }
+
+  send_outcome send_frame(const std::string& peer, byte_view frame) override {
+    const welcomed* const visit = visits_.current();
+    if (visit == nullptr) return send_outcome::refused;
+    contacted_.insert(peer);
+    return write(visit->line, signal_kind::to_member, peer, frame);
+  }
+
+  send_outcome write(const std::string& line, signal_kind kind, std::string_view member = {}, byte_view body = {}) {
+    const signal content{kind, visits_.number(), self_.name, self_.incarnation.value(), member, body};
+    return over_->send(line, channel::actors, encode_signal(cluster_key_, self_, content));
+  }
+
+  const std::shared_ptr<transport> over_;
+  const std::shared_ptr<line_reader> reader_;
+  const std::uint64_t cluster_key_{cluster_key(options_.cluster)};
+  visits visits_{options_.seeds, system_.now()};
+  guest_view view_{self_};
+  guest_listeners listeners_{*state_, view_};
+  std::set<std::string> contacted_;  // the members that know of this guest
+  std::set<actor_node> usable_;      // those whose links take messages
+  std::vector<std::function<void()>> finish_callbacks_;
+  std::vector<std::function<void()>> leave_callbacks_;
+};
+
+}  // namespace
+
+result<std::shared_ptr<node>> start_guest(actor_system& system, options settings, const attachment& dependencies,
+                                          const std::shared_ptr<node_state>& state,
+                                          const std::shared_ptr<const arrivals>& incoming) {
+  if (settings.seeds.empty()) return fail(errc::invalid_argument, "a guest needs a seed; set --seed (cluster.seeds)");
+  prng random{dependencies.seed};
+  constexpr std::uint64_t suffix_count = std::uint64_t{1} << 48U;
+  const actor_node self{fmt::format("{}{}{:012x}", stem_of(settings.name), guest_mark, random.below(suffix_count)),
+                        node_incarnation{membership::make_incarnation(dependencies.wall_clock_ms, random).value()}};
+  if (auto valid = check_node_name("with its suffix, the name of a guest", self.name, membership::name_bytes_max);
+      !valid) {
+    return fail(std::move(valid).error());
+  }
+  // Guests with the same seeds spread over them.
+  std::ranges::rotate(settings.seeds,
+                      settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())));
+  // Members take a guest's messages only as fast as they handle them, so its last ones may need the stop's whole time.
+  settings.drain_timeout = settings.link_timeout;
+
+  const auto reader = std::make_shared<line_reader>(self.name, state, incoming);
+  if (auto started = dependencies.over->start(reader); !started) return fail(std::move(started).error());
+  state->members.with(
+      [&](auto& snapshot) { snapshot = std::make_shared<member_snapshot>(guest_view{self}.snapshot()); });
+  const actor_node previous_identity = system.node();
+  system.set_node(self);
+  const auto spawned =
+      system.try_spawn_system<guest_actor>({.name = std::string{node_actor_name}, .is_brief = true}, std::ref(system),
+                                           std::move(settings), self, state, incoming, dependencies.over, reader);
+  if (!spawned) {
+    dependencies.over->stop();
+    system.set_node(previous_identity);
+    return fail(spawned.error());
+  }
+  state->actor.with([&](auto& ref) { ref = *spawned; });
+  system.set_route(std::make_shared<route>(state));
+  return std::make_shared<node>(state);
+}
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/cluster/arrivals.hpp"
+#include "muster/cluster/node.hpp"
+
+namespace muster::cluster::guests {
+
+/// Starts the actor /system/cluster/node of a guest. It takes the same messages as a member's, so `node`, the route and
+/// the receptionist work with both.
+[[nodiscard]] result<std::shared_ptr<node>> start_guest(actor_system& system, options settings,
+                                                        const attachment& dependencies,
+                                                        const std::shared_ptr<node_state>& state,
+                                                        const std::shared_ptr<const arrivals>& incoming);
+
+}  // namespace muster::cluster::guests

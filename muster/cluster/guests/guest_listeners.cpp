@@ -1,0 +1,86 @@
+#include "muster/cluster/guests/guest_listeners.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::cluster::guests {
+
+void guest_listeners::handle(const node_input::subscription& input) {
+  std::erase_if(listeners_.subscribers,
+                [&](const auto& known) { return known == input.subscriber || known.is_stopped(); });
+  if (!input.is_wanted) return;
+  listeners_.subscribers.push_back(input.subscriber);
+  input.subscriber.tell(member_news{members(), {}});
+}
+
+void guest_listeners::handle(const node_input::add_tenant& input) {
+  listeners_.tenants.push_back(input.tenant);
+  notify_tenants(/*leave_guard=*/nullptr);
+}
+
+void guest_listeners::handle(const node_input::run_callback& input) {
+  call_user_code([&] { input.callback(*this); });
+}
+
+void guest_listeners::publish(const guest_view::effects& effects) {
+  if (effects.members_changed) {
+    const auto current = std::make_shared<const member_snapshot>(view_.snapshot());
+    state_.members.with([&](auto& snapshot) { snapshot = current; });
+    for (const auto& subscriber : listeners_.subscribers) subscriber.tell(member_news{current, effects.events});
+    notify_tenants(/*leave_guard=*/nullptr);
+  }
+  if (effects.news.empty()) return;
+  // An observer may remove itself.
+  for (const auto& observer : std::vector{listeners_.observers})
+    call_user_code([&] { observer->handle_news(effects.news); });
+}
+
+void guest_listeners::hand_over(std::function<void()> on_done) {
+  notify_tenants(std::make_shared<pending_callback>(std::move(on_done)));
+}
+
+std::shared_ptr<const member_snapshot> guest_listeners::members() const {
+  return state_.members.with([](const auto& snapshot) { return snapshot; });
+}
+
+void guest_listeners::notify_tenants(const std::shared_ptr<void>& leave_guard) const {
+  for (const auto& tenant : listeners_.tenants)
+    tenant.tell({members(), /*silenced=*/{}, /*lease=*/nullptr, leave_guard});
+}
+
+void guest_listeners::call_user_code(const std::function<void()>& function) const noexcept {
+  try {
+    function();
+  } catch (...) {
+    state_.kernel.lock()->write(event{severity::error, "function_of_user_failed"}
+                                    .with("node", self().name)
+                                    .with("doing", "reading the registrations"));
+  }
+}
+
+result<bool> guest_listeners::add(const gossip::shared_text& key, const gossip::entry& /*entry*/) {
+  return fail(errc::unsupported, "a guest cannot register an actor under '{}'", key);
+}
+
+void guest_listeners::for_each_entry(
+    std::string_view key, const std::function<void(const gossip::origin_id&, const gossip::entry&)>& visit) const {
+  for (const gossip::change& known : view_.whole().changes) {
+    if (known.key.view() == key) visit(known.origin, known.entry);
+  }
+}
+
+bool guest_listeners::is_reachable(const actor_node& node) const {
+  const member* const found = view_.snapshot().find(node);
+  return found != nullptr && found->is_reachable;
+}
+
+void guest_listeners::observe(std::shared_ptr<registration_observer> observer) {
+  listeners_.observers.push_back(observer);
+  observer->handle_news(view_.whole());
+}
+
+void guest_listeners::stop_observing(const registration_observer& observer) {
+  std::erase_if(listeners_.observers, [&](const auto& known) { return known.get() == &observer; });
+}
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "muster/cluster/guests/guest_view.hpp"
+#include "muster/cluster/node_state.hpp"
+
+namespace muster::cluster::guests {
+
+/// Shows a guest's view to the rest of its process, as a member's node shows its own. Only the guest's actor uses it.
+class guest_listeners final : private registrations {
+ public:
+  guest_listeners(node_state& state, const guest_view& view) noexcept : state_{state}, view_{view} {}
+
+  /// Call these when the view has no unpublished effects.
+  void handle(const node_input::subscription& input);
+  void handle(const node_input::add_tenant& input);
+  void handle(const node_input::run_callback& input);
+
+  void publish(const guest_view::effects& effects);
+  /// Calls `on_done` on any thread, when the tenants have sent the messages that wait in them.
+  void hand_over(std::function<void()> on_done);
+
+ private:
+  [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
+  void notify_tenants(const std::shared_ptr<void>& leave_guard) const;
+  void call_user_code(const std::function<void()>& function) const noexcept;
+
+  [[nodiscard]] actor_node self() const override { return view_.snapshot().self; }
+  [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) override;
+  bool remove(const gossip::shared_text&, const gossip::entry&) override { return false; }
+  void withdraw_own() override {}
+  void for_each_entry(std::string_view key,
+                      const std::function<void(const gossip::origin_id&, const gossip::entry&)>& visit) const override;
+  void for_each_own(const std::function<void(const gossip::shared_text&, const gossip::entry&)>&) const override {}
+  [[nodiscard]] bool is_reachable(const actor_node& node) const override;
+  void observe(std::shared_ptr<registration_observer> observer) override;
+  void stop_observing(const registration_observer& observer) override;
+
+  node_state& state_;
+  const guest_view& view_;
+  node_listeners listeners_;
+};
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/cluster/guests/inputs.hpp"
+
+namespace muster::cluster::guests {
+
+/// What a guest knows of the cluster: the members, and the registrations of the keys that it follows. Each gateway
+/// sends these anew, and the view reports only the differences. It does no I/O.
+class guest_view {
+ public:
+  explicit guest_view(actor_node self);
+
+  void follow(const std::string& key);
+  void list_keys(keys_wanted wanted);
+
+  void handle_new_gateway();
+  void handle(const std::string& gateway, member_list members);
+  void handle(key_rows rows);
+  void handle(key_counts counts);
+  /// All members are unreachable, and no key is complete.
+  void handle_lost_cluster();
+  void set_obstacle(std::string obstacle);
+  void end();
+
+  struct effects {
+    std::vector<request> requests;  ///< may be dropped without a gateway
+    bool members_changed{false};
+    std::vector<member_event> events;
+    registration_news news;
+  };
+  [[nodiscard]] effects poll_effects() { return std::exchange(out_, {}); }
+
+  [[nodiscard]] const member_snapshot& snapshot() const noexcept { return snapshot_; }
+  [[nodiscard]] const member_list& members() const noexcept { return members_; }
+  /// The news that lead from nothing to this view.
+  [[nodiscard]] registration_news whole() const;
+
+ private:
+  struct followed_key {
+    std::set<row> rows;
+    std::set<row> arriving;  ///< the first parts of an answer
+    bool is_complete{false};
+  };
+
+  void set_members(member_list members, view_state view);
+  void set_rows(const std::string& key, followed_key& followed, std::set<row> rows);
+  void set_complete(const std::string& key, followed_key& followed, bool is_complete);
+
+  member_snapshot snapshot_;
+  member_list members_;
+  std::map<std::string, followed_key> keys_;
+  std::deque<std::string> key_order_;  // oldest first
+  std::deque<keys_wanted> key_lists_;
+  std::vector<key_count> arriving_counts_;
+  effects out_;
+};
+
+}  // namespace muster::cluster::guests

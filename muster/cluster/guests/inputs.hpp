@@ -1,0 +1,64 @@
+#pragma once
+
+#include <future>  // tidy: allow, because threads outside the actors wait for these answers
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/cluster/guests/wire.hpp"
+
+namespace muster::cluster::guests {
+
+// --- For a member's node. ---
+
+/// A guest talks to a member of which this node does not know whether it is old.
+struct release_wanted {
+  actor_node member;
+};
+
+// --- For its gateway. ---
+
+struct guest_left {
+  actor_node guest;
+};
+struct cluster_changed {
+  std::optional<member_list> members;
+  std::vector<gossip::change> changes;
+};
+/// The node has looked up the answer to a request. Each later change follows as `cluster_changed`.
+struct looked_up {
+  std::string guest;
+  std::uint64_t visit{0};
+  request asked;
+  std::vector<notice_content> answer;
+};
+struct member_leaves {};
+
+// --- For a guest. ---
+
+struct welcomed {
+  std::string line;
+  actor_node gateway;
+  std::uint64_t visit{0};
+};
+struct line_failed {
+  std::string line;
+  std::string reason;  ///< empty if the line has just ended
+};
+struct sought {
+  std::string member;
+};
+struct key_wanted {
+  std::string key;
+};
+struct keys_wanted {
+  std::string prefix;
+  std::shared_ptr<std::promise<std::vector<key_count>>> answer;
+};
+
+using any_input = std::variant<release_wanted, guest_left, cluster_changed, looked_up, member_leaves, welcomed,
+                               line_failed, sought, key_wanted, keys_wanted>;
+
+}  // namespace muster::cluster::guests

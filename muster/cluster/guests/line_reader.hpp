@@ -1,0 +1,58 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/node_names.hpp"
+#include "muster/cluster/route.hpp"
+
+namespace muster::cluster::guests {
+
+/// Takes what a guest's transport reads. It passes packets to their links, and the rest to the guest's actor.
+class line_reader final : public transport_receiver {
+ public:
+  line_reader(std::string guest, std::shared_ptr<node_state> state, std::shared_ptr<const arrivals> incoming)
+      : guest_{std::move(guest)}, state_{std::move(state)}, packets_{state_, std::move(incoming)} {}
+
+  /// Whether a packet has come since the last call.
+  [[nodiscard]] bool take_traffic() noexcept { return has_traffic_.exchange(false, std::memory_order_relaxed); }
+
+  void handle_line_frame(std::string_view line, bytes frame, std::string_view authenticated_name) override {
+    const auto received = decode_signal(frame);
+    if (!received || received->content.guest != guest_) return;
+    const auto& [from, content] = *received;
+    if (is_guest_name(from.name) || !allows_name(authenticated_name, from.name)) {
+      handle_line_ended(line, "its certificate does not have its name");
+    } else if (content.kind == signal_kind::welcome) {
+      tell(welcomed{std::string{line}, {std::string{from.name}, node_incarnation{from.incarnation}}, content.visit});
+    } else if (content.kind == signal_kind::refused) {
+      handle_line_ended(line, std::string{content.body.begin(), content.body.end()});
+    } else if (content.body.empty()) {
+      tell(sought{std::string{content.member}});
+    } else {
+      has_traffic_.store(true, std::memory_order_relaxed);
+      (void)packets_.handle_packet(content.body, /*authenticated_name=*/{});
+    }
+  }
+  void handle_line_ended(std::string_view line, std::string_view reason) override {
+    tell(line_failed{std::string{line}, std::string{reason}});
+  }
+  void handle_connection_lost(std::string_view address) override { handle_line_ended(address, {}); }
+  void handle_connection_refused(std::string_view address) override {
+    handle_line_ended(address, "no process listens");
+  }
+  void handle_frame(bytes /*frame*/, std::string_view /*authenticated_name*/) override {}
+
+ private:
+  void tell(any_input content) const { state_->tell(node_input::about_guests{std::move(content)}); }
+
+  const std::string guest_;
+  const std::shared_ptr<node_state> state_;
+  const frame_receiver packets_;
+  std::atomic<bool> has_traffic_{false};
+};
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,231 @@
+#include "muster/cluster/guests/relay.hpp"
+
+#include <utility>
+
+#include "muster/cluster/link_keeper.hpp"
+#include "muster/cluster/node_names.hpp"
+
+namespace muster::cluster::guests {
+namespace {
+
+constexpr std::size_t contacts_max = 100'000;
+constexpr duration seek_timeout = std::chrono::seconds{5};
+/// Guests may fill only this much of a connection's queue, which leaves the rest to the members.
+constexpr std::size_t queued_bytes_max = std::size_t{2} * 1024 * 1024;
+
+}  // namespace
+
+relay::relay(const actor_system& system, options settings, actor_node self, std::shared_ptr<node_state> member,
+             std::shared_ptr<node_state> links, std::shared_ptr<const arrivals> incoming)
+    : system_{system},
+      options_{std::move(settings)},
+      self_{std::move(self)},
+      member_{std::move(member)},
+      links_{std::move(links)},
+      packets_{links_, std::move(incoming)} {}
+
+// --- lines ---
+
+void relay::handle_from_guest(const std::string& line, const received_signal& received,
+                              std::string_view certificate_name) {
+  const signal& content = received.content;
+  if (content.kind == signal_kind::hello) {
+    if (const std::string reason = admit(line, received, certificate_name); !reason.empty()) {
+      ++refusal_count_;
+      return refuse(line, content.guest, reason);
+    }
+  }
+  const bool is_admitted = tables_.with([&](tables& locked) {
+    const auto found = locked.lines.find(line);
+    if (found == locked.lines.end() || found->second.guest != content.guest) return false;
+    found->second.expires_at = system_.now() + line_timeout;
+    return true;
+  });
+  if (!is_admitted) return refuse(line, content.guest, "it has forgotten this guest");
+
+  if (content.kind == signal_kind::hello || content.kind == signal_kind::ping) {
+    write(line, {signal_kind::welcome, content.visit, content.guest});
+  } else if (content.kind != signal_kind::to_member && content.kind != signal_kind::bye) {
+    return;
+  } else if (content.member == self_.name) {
+    take(content, contact::stage::direct, line);
+    if (content.kind == signal_kind::bye) handle_line_ended(line);
+  } else if (const auto link = member_->link_to(std::string{content.member})) {
+    const peer_release release = link->release();
+    if (release == peer_release::unknown) {
+      member_->tell(node_input::about_guests{release_wanted{link->settings().peer}});
+    }
+    if (release != peer_release::old) write(link->settings().address, content);
+  }
+}
+
+std::string relay::admit(const std::string& line, const received_signal& hello, std::string_view certificate_name) {
+  const std::string_view guest = hello.content.guest;
+  if (hello.from.cluster != cluster_key_) {
+    return fmt::format("it belongs to the cluster '{}'; set cluster.name", options_.cluster);
+  }
+  if (!allows_name(certificate_name, guest)) {
+    return fmt::format("the certificate of '{}' does not allow the name '{}'", certificate_name, stem_of(guest));
+  }
+  if (member_->is_shutting_down || member_->was_asked_to_leave) return "it is leaving";
+  const view_state view = member_->members.with([](const auto& snapshot) { return snapshot->view; });
+  if (view == view_state::gathering) return "it has not joined its cluster yet";
+  if (view == view_state::cut_off) return "it does not reach a majority of the members";
+  return tables_.with([&](tables& locked) -> std::string {
+    if (locked.lines.size() >= options_.guests_max && !locked.lines.contains(line)) {
+      return fmt::format("it has reached its limit of {} guests (cluster.guests-max)", options_.guests_max);
+    }
+    locked.lines.insert_or_assign(line, open_line{std::string{guest}, system_.now() + line_timeout});
+    return {};
+  });
+}
+
+void relay::refuse(const std::string& line, std::string_view guest, std::string_view reason) {
+  const bytes body{reason.begin(), reason.end()};
+  write(line, {.kind = signal_kind::refused, .guest = guest, .body = body});
+  handle_line_ended(line);
+  if (const auto over = member_->shared_transport.lock()) over->disconnect(line);
+}
+
+void relay::handle_line_ended(std::string_view line) {
+  tables_.with([&](tables& locked) { locked.lines.erase(std::string{line}); });
+}
+
+void relay::dismiss(const std::string& guest, std::string_view reason) {
+  if (const std::string line = line_of(guest); !line.empty()) refuse(line, guest, reason);
+}
+
+void relay::dismiss_all(std::string_view reason) {
+  for (const auto& [line, open] : tables_.with([](const tables& locked) { return locked.lines; })) {
+    refuse(line, open.guest, reason);
+  }
+}
+
+std::string relay::line_of(std::string_view guest) const {
+  return tables_.with([&](const tables& locked) -> std::string {
+    const auto found = locked.contacts.find(guest);
+    if (found == locked.contacts.end() || found->second.way != contact::stage::direct) return {};
+    const auto line = locked.lines.find(found->second.address);
+    return line != locked.lines.end() && line->second.guest == guest ? line->first : std::string{};
+  });
+}
+
+bool relay::is_gateway_of(const std::string& guest, std::uint64_t visit) const {
+  return tables_.with([&](const tables& locked) {
+    const auto found = locked.contacts.find(guest);
+    return found != locked.contacts.end() && found->second.visit == visit &&
+           locked.lines.contains(found->second.address);
+  });
+}
+
+std::size_t relay::line_count() const {
+  return tables_.with([](const tables& locked) { return locked.lines.size(); });
+}
+
+// --- contacts ---
+
+void relay::handle_from_member(const received_signal& received) {
+  const signal& content = received.content;
+  const auto sender = member_->link_to(std::string{received.from.name});
+  if (!sender || received.from.cluster != cluster_key_) return;
+  if (content.kind != signal_kind::to_guest) return take(content, contact::stage::relayed, sender->settings().address);
+  if (const std::string line = line_of(content.guest); !line.empty()) write(line, content);
+}
+
+void relay::take(const signal& content, contact::stage way, const std::string& address) {
+  const actor_node guest{std::string{content.guest}, node_incarnation{content.guest_incarnation}};
+  const bool leaves = content.kind == signal_kind::bye;
+  const contact::stage former_way = tables_.with([&](tables& locked) {
+    contact* const known = add_contact(locked, guest);
+    if (known == nullptr || known->way == contact::stage::left) return contact::stage::left;
+    known->expires_at = system_.now() + contact_timeout;
+    if (content.visit < known->visit) return known->way;  // it has come late, through an earlier gateway
+    known->visit = content.visit;
+    known->address = address;
+    return std::exchange(known->way, leaves ? contact::stage::left : way);
+  });
+  const auto link = former_way != contact::stage::left ? links_->link_to(guest) : nullptr;
+  if (!link) return;
+  if (leaves) links_->tell(node_input::about_guests{guest_left{guest}});
+  if (link->packet_in(content.body)) {
+    (void)packets_.handle_packet(content.body, /*authenticated_name=*/{});
+  } else if (former_way == contact::stage::sought) {
+    links_->tell(node_input::flush_link{link});
+  }
+}
+
+relay::contact* relay::add_contact(tables& locked, const actor_node& guest) const {
+  if (const auto found = locked.contacts.find(guest.name); found != locked.contacts.end()) return &found->second;
+  auto keeper = links_->actor.with([](const auto& ref) { return ref; });
+  if (!keeper || locked.contacts.size() >= contacts_max) return nullptr;
+  links_->links.with([&](node_state::link_map& links) {
+    links.try_emplace(guest.name, make_link(options_, *links_, std::move(keeper), self_, {guest, guest.name}));
+  });
+  return &locked.contacts.emplace(guest.name, contact{.guest = guest, .expires_at = system_.now() + seek_timeout})
+              .first->second;
+}
+
+std::shared_ptr<peer_link> relay::link_to(const actor_node& guest) {
+  if (auto link = links_->link_to(guest)) return link;
+  const bool is_new = tables_.with(
+      [&](tables& locked) { return !locked.contacts.contains(guest.name) && add_contact(locked, guest) != nullptr; });
+  if (is_new) seek(guest.name);
+  return links_->link_to(guest);
+}
+
+void relay::seek(const std::string& guest) const {
+  const auto members = member_->members.with([](const auto& snapshot) { return snapshot; });
+  for (const member& other : members->members) {
+    const auto link = other.is_reachable ? member_->link_to(other.node) : nullptr;
+    if (!link || link->release() == peer_release::old) continue;
+    write(other.address, {.kind = signal_kind::to_guest, .guest = guest, .member = self_.name});
+  }
+}
+
+send_outcome relay::send(const std::string& guest, byte_view frame) {
+  const std::string address = tables_.with([&](const tables& locked) -> std::string {
+    const auto found = locked.contacts.find(guest);
+    if (found == locked.contacts.end()) return {};
+    const contact& known = found->second;
+    return known.way == contact::stage::relayed || locked.lines.contains(known.address) ? known.address : "";
+  });
+  if (address.empty()) return send_outcome::refused;
+  return write(address, {.kind = signal_kind::to_guest, .guest = guest, .member = self_.name, .body = frame});
+}
+
+send_outcome relay::write(const std::string& address, const signal& content) const {
+  const auto over = member_->shared_transport.lock();
+  if (!over || over->in_flight_bytes(address, channel::actors) > queued_bytes_max) return send_outcome::refused;
+  return over->send(address, channel::actors, encode_signal(cluster_key_, self_, content));
+}
+
+std::vector<actor_node> relay::sweep() {
+  const instant now = system_.now();
+  std::vector<std::pair<std::string, std::string>> silent;
+  std::vector<std::string> missing;
+  std::vector<actor_node> forgotten;
+  tables_.with([&](tables& locked) {
+    for (const auto& [line, open] : locked.lines) {
+      if (open.expires_at <= now) silent.emplace_back(line, open.guest);
+    }
+    for (auto next = locked.contacts.begin(); next != locked.contacts.end();) {
+      contact& known = next->second;
+      if (known.way == contact::stage::left && known.expires_at <= now) {
+        next = locked.contacts.erase(next);
+        continue;
+      }
+      if (known.expires_at <= now) {
+        // It stays for one more sweep, so that its link is closed before it can get a new one.
+        known.way = contact::stage::left;
+        forgotten.push_back(known.guest);
+      }
+      if (known.way == contact::stage::sought) missing.push_back(known.guest.name);
+      ++next;
+    }
+  });
+  for (const auto& [line, guest] : silent) refuse(line, guest, "this guest has been silent");
+  for (const std::string& guest : missing) seek(guest);
+  return forgotten;
+}
+
+}  // namespace muster::cluster::guests

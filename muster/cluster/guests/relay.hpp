@@ -1,0 +1,88 @@
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/route.hpp"
+
+namespace muster::cluster::guests {
+
+/// Knows the way to each guest, and passes signals on. It works on the thread that has read a signal, and keeps no
+/// frame: the links at both ends repeat what is lost. It lives for one incarnation of a member. Thread-safe.
+class relay {
+ public:
+  /// `member` is the state of the member's node, and `links` that of its `gateway_actor`.
+  relay(const actor_system& system, options settings, actor_node self, std::shared_ptr<node_state> member,
+        std::shared_ptr<node_state> links, std::shared_ptr<const arrivals> incoming);
+
+  void handle_from_guest(const std::string& line, const received_signal& received, std::string_view certificate_name);
+  void handle_from_member(const received_signal& received);
+  void handle_line_ended(std::string_view line);
+
+  /// Makes a link if this node has never heard from the guest, and asks all members for the way. Null if it is gone.
+  [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
+  [[nodiscard]] send_outcome send(const std::string& guest, byte_view frame);
+  /// Makes the guest look for another gateway, if this member is its gateway.
+  void dismiss(const std::string& guest, std::string_view reason);
+  void dismiss_all(std::string_view reason);
+  /// Closes silent lines, and returns the guests that it has forgotten. Call it each second.
+  [[nodiscard]] std::vector<actor_node> sweep();
+
+  [[nodiscard]] bool is_gateway_of(const std::string& guest, std::uint64_t visit) const;
+  [[nodiscard]] std::size_t line_count() const;
+  [[nodiscard]] std::uint64_t refusal_count() const noexcept { return refusal_count_; }
+  [[nodiscard]] const std::shared_ptr<node_state>& links() const noexcept { return links_; }
+
+ private:
+  struct open_line {
+    std::string guest;
+    instant expires_at;
+  };
+  /// A guest that talks to this member.
+  struct contact {
+    enum class stage : std::uint8_t {
+      sought,
+      direct,   ///< `address` is its line
+      relayed,  ///< `address` is its gateway's
+      left,     ///< it is remembered, so that a late packet opens no second link
+    };
+    actor_node guest;
+    stage way{stage::sought};
+    std::string address{};
+    std::uint64_t visit{0};
+    instant expires_at{};
+  };
+  struct tables {
+    std::map<std::string, open_line, std::less<>> lines;
+    std::map<std::string, contact, std::less<>> contacts;
+  };
+
+  /// Returns why the guest is refused, or nothing.
+  [[nodiscard]] std::string admit(const std::string& line, const received_signal& hello,
+                                  std::string_view certificate_name);
+  void refuse(const std::string& line, std::string_view guest, std::string_view reason);
+  /// Handles a guest's signal for this member.
+  void take(const signal& content, contact::stage way, const std::string& address);
+  /// Null if there are too many.
+  [[nodiscard]] contact* add_contact(tables& locked, const actor_node& guest) const;
+  [[nodiscard]] std::string line_of(std::string_view guest) const;
+  void seek(const std::string& guest) const;
+  send_outcome write(const std::string& address, const signal& content) const;
+
+  const actor_system& system_;
+  const options options_;
+  const std::uint64_t cluster_key_{cluster_key(options_.cluster)};
+  const actor_node self_;
+  const std::shared_ptr<node_state> member_;
+  const std::shared_ptr<node_state> links_;
+  const frame_receiver packets_;
+  actor_kernel::guarded<tables> tables_;  // nothing is sent under its lock
+  std::atomic<std::uint64_t> refusal_count_{0};
+};
+
+}  // namespace muster::cluster::guests

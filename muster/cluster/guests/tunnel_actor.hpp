@@ -1,0 +1,54 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "muster/cluster/exchange.hpp"
+#include "muster/cluster/remote_actors.hpp"
+
+namespace muster::cluster::guests {
+
+/// The base of the actors at both ends of the links between guests and members. These are ordinary links, but their
+/// frames travel inside signals.
+class tunnel_actor : public actor<node_message> {
+ public:
+  void on_start(context& self) override;
+  void receive(context& self, node_message message) final;
+  void on_drained(context& self) final;
+  void on_stop(context& self) override;
+
+ protected:
+  tunnel_actor(actor_system& system, options settings, actor_node self, std::shared_ptr<node_state> state,
+               std::shared_ptr<const arrivals> incoming);
+
+  /// Gets the messages that do not concern the links.
+  virtual void handle_input(context& self, node_message& message) = 0;
+  virtual void handle_notice(context& self, const actor_node& peer, notice& received) = 0;
+  virtual void handle_lost_notice(const actor_node& peer) = 0;
+  /// Does what is due, and returns when to call it again at the latest.
+  virtual instant advance(context& self) = 0;
+  [[nodiscard]] virtual send_outcome send_frame(const std::string& peer, byte_view frame) = 0;
+
+  /// Returns false if the link is gone or full.
+  [[nodiscard]] bool send_notice(const std::string& peer, std::uint64_t visit, const notice_content& content) const;
+  /// Ends the watches and asks that depend on a peer whose link is closed.
+  void forget(const actor_node& peer);
+
+  actor_system& system_;
+  const options options_;
+  const actor_node self_;
+  const std::shared_ptr<node_state> state_;
+  remote_actors actors_;
+  exchange exchange_;
+
+ private:
+  class tunnel;
+
+  void handle_lost(const lost_message& message);
+  void apply_effects(context& self);
+
+  timer_id timer_;
+  instant timer_deadline_{instant_never};
+};
+
+}  // namespace muster::cluster::guests

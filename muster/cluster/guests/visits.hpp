@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/cluster/guests/inputs.hpp"
+
+namespace muster::cluster::guests {
+
+/// Finds a gateway for a guest, and another one when that fails. It does no I/O.
+///
+///     away -> visiting <-> moving -> away
+///
+/// The guest's links outlast a move. Only when it is away, as at its start, do all members count as unreachable.
+class visits {
+ public:
+  /// It calls the seeds in this order.
+  visits(std::vector<std::string> seeds, instant now);
+
+  void handle_welcome(const welcomed& answer, instant now);
+  void handle_failure(const line_failed& failure, instant now);
+  /// The gateway has sent something. On a slow line, its answer to a ping may be far behind.
+  void handle_traffic(instant now) noexcept { heard_at_ = now; }
+
+  /// In the order in which to carry them out.
+  struct effects {
+    std::vector<std::string> hang_ups;
+    std::vector<std::pair<std::string, signal_kind>> calls;
+    bool has_lost_cluster{false};
+    bool has_new_gateway{false};
+    bool reminds_members{false};
+  };
+  [[nodiscard]] effects poll_effects(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept { return next_call_; }
+
+  /// Null unless the guest has a gateway.
+  [[nodiscard]] const welcomed* current() const noexcept { return stage_ == stage::visiting ? &current_ : nullptr; }
+  /// The number of the current visit, or else of the next.
+  [[nodiscard]] std::uint64_t number() const noexcept { return current_.visit; }
+  /// Why the guest has no gateway. Empty until all seeds have had their chance.
+  [[nodiscard]] std::string obstacle(instant now) const;
+
+ private:
+  enum class stage : std::uint8_t { away, visiting, moving };
+
+  void call_next_seed(instant now);
+
+  const std::vector<std::string> seeds_;
+  stage stage_{stage::away};
+  welcomed current_{.line = {}, .gateway = {}, .visit = 1};
+  std::size_t next_seed_{0};
+  std::size_t call_count_{0};                    // since the last visit
+  std::map<std::string, std::string> failures_;  // since then, by line
+  instant since_;                                // the last visit has begun or ended then
+  instant heard_at_{};
+  instant pinged_at_{};
+  instant next_call_;
+  instant next_reminder_{};
+  effects out_;
+};
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,110 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/cluster/frame.hpp"
+#include "muster/cluster/members.hpp"
+#include "muster/cluster/registrations.hpp"
+
+namespace muster::cluster::guests {
+
+/// What guests and members say to each other; see docs/internals/protocols/guests.md. A guest's *gateway* is the member
+/// to which it is connected, and a *visit* is its time at one gateway. Everything in this folder is internal.
+
+inline constexpr duration ping_interval = std::chrono::seconds{2};
+/// A gateway closes a line that is silent for this long.
+inline constexpr duration line_timeout = std::chrono::seconds{10};
+/// A guest reminds the members that it has talked to, which forget it after `contact_timeout`.
+inline constexpr duration reminder_interval = std::chrono::seconds{5};
+inline constexpr duration contact_timeout = std::chrono::seconds{30};
+/// Beyond this, a guest gives up the key that it has followed longest.
+inline constexpr std::size_t followed_keys_max = 16'384;
+
+// --- Frames, which may be lost. ---
+
+enum class signal_kind : std::uint8_t {
+  hello,
+  welcome,  ///< answers `hello` and `ping`
+  refused,  ///< the body says why
+  ping,
+  to_member,  ///< the body is a frame of their link. Without one, the guest says where it is.
+  to_guest,   ///< likewise. Without a body, the member asks where the guest is.
+  bye,        ///< for a member
+};
+
+struct signal {
+  signal_kind kind{};
+  std::uint64_t visit{0};  ///< rises with each visit
+  std::string_view guest{};
+  std::uint64_t guest_incarnation{0};
+  std::string_view member{};
+  byte_view body{};
+};
+
+/// Its views point into the frame.
+struct received_signal {
+  frame_header from;
+  signal content;
+};
+
+[[nodiscard]] shared_frame encode_signal(std::uint64_t cluster, const actor_node& sender, const signal& content);
+/// Returns nothing for any other frame.
+[[nodiscard]] std::optional<received_signal> decode_signal(byte_view frame);
+
+// --- Notices on the link between a guest and its gateway. ---
+
+struct request {
+  enum class verb : std::uint8_t { follow_members, follow_key, drop_key, list_keys };
+  verb wanted{};
+  std::string key{};  ///< a prefix for `list_keys`
+};
+
+struct listed_member {
+  member state;
+  bool is_hidden{false};  ///< listings have its actors only in `all_refs`
+  bool is_old{false};
+};
+using member_list = std::vector<listed_member>;
+
+struct row {
+  actor_node node;
+  std::string path;
+  std::uint64_t incarnation{0};
+  std::string type;
+
+  friend auto operator<=>(const row&, const row&) = default;
+};
+
+/// A long answer comes in parts.
+enum class part : std::uint8_t { more, last, added, removed };
+
+/// The answer to `follow_key`, or a later change.
+struct key_rows {
+  std::string key{};
+  part kind{};
+  std::vector<row> items{};
+};
+
+struct key_counts {
+  part kind{};
+  std::vector<key_count> items{};
+};
+
+using notice_content = std::variant<request, member_list, key_rows, key_counts>;
+
+struct notice {
+  std::uint64_t visit{0};
+  notice_content content;
+};
+
+[[nodiscard]] bytes encode_notice(std::uint64_t visit, const notice_content& content);
+[[nodiscard]] std::optional<notice> decode_notice(byte_view input);
+
+}  // namespace muster::cluster::guests

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace muster::cluster {
+
+/// What a process still waits for before its node is ready. Each need is met once, and stays met when the node joins
+/// again. So a later failure of the arbiter does not make all nodes unready together. Thread-safe.
+class readiness {
+ public:
+  enum class need : std::uint8_t { listings, arbiter, program };
+
+  void await(need awaited) noexcept { open_[static_cast<std::size_t>(awaited)] = true; }
+  void meet(need met) noexcept { open_[static_cast<std::size_t>(met)] = false; }
+
+  [[nodiscard]] static constexpr std::string_view phrase_of(need open) noexcept {
+    switch (open) {
+      case need::listings: return "it does not have the registrations of the other members yet";
+      case need::arbiter: return "it has not reached its arbiter yet";
+      case need::program: return "its program is still starting";
+    }
+    return {};
+  }
+  /// Empty if all needs are met.
+  [[nodiscard]] std::string_view obstacle() const noexcept {
+    for (const need each : {need::listings, need::arbiter, need::program}) {
+      if (open_[static_cast<std::size_t>(each)]) return phrase_of(each);
+    }
+    return {};
+  }
+
+ private:
+  std::array<std::atomic<bool>, 3> open_{};
+};
+
+}  // namespace muster::cluster

@@ -1,0 +1,123 @@
+#include "muster/net/line.hpp"
+
+#include <utility>
+
+#include "muster/base/format.hpp"
+#include "muster/net/dial.hpp"
+
+namespace muster::net {
+namespace {
+
+constexpr std::string_view adopted_prefix = "guest ";
+
+}  // namespace
+
+bool line::is_meant(const socket_context& context, std::string_view address) noexcept {
+  return context.is_guest || address.starts_with(adopted_prefix);
+}
+
+std::shared_ptr<line> line::find(const socket_context& context, const std::string& address) {
+  return context.lines.with([&](const auto& lines) {
+    const auto found = lines.find(address);
+    return found != lines.end() ? found->second.lock() : nullptr;
+  });
+}
+
+std::shared_ptr<line> line::open(const std::shared_ptr<socket_context>& context, const std::string& address) {
+  const auto parsed = context->usable_address(address);
+  if (!parsed) return nullptr;
+  auto opened = std::make_shared<line>(context, address);
+  if (!context->lines.with([&](auto& lines) { return lines.try_emplace(address, opened).second; })) {
+    return find(*context, address);
+  }
+  dial(context, address, *parsed, [opened](result<dialed_connection> dialed) {
+    dialed ? opened->handle_dialed(std::move(dialed->open)) : opened->fail(dialed.error().message);
+  });
+  return opened;
+}
+
+void line::handle_dialed(std::unique_ptr<connection> dialed) {
+  peer_name_ = dialed->peer_name();
+  if (context_->is_secure && peer_name_.empty()) return fail("its certificate has no name");
+  if (dialed->write(visit_message()) != visit_message().size()) return fail({});
+  context_->loop.forget(dialed->socket());  // or each frame would wake the loop too
+  {
+    const std::lock_guard lock{mutex_};
+    if (is_closed_ || context_->is_stopped) return;
+    connection_ = std::move(dialed);
+    can_write_ = true;
+    write_queued();
+  }
+  deliver({});
+}
+
+void line::adopt(const std::shared_ptr<socket_context>& context, std::unique_ptr<connection> visited,
+                 std::vector<bytes> frames) {
+  const auto adopted = std::make_shared<line>(context, fmt::format("{}{}", adopted_prefix, ++context->adopted_lines));
+  adopted->peer_name_ = visited->peer_name();
+  adopted->connection_ = std::move(visited);
+  adopted->can_write_ = true;
+  context->lines.with([&](auto& lines) { lines.emplace(adopted->address_, adopted); });
+  context->is_stopped ? adopted->close() : adopted->deliver(std::move(frames));
+}
+
+cluster::send_outcome line::send(const cluster::shared_frame& frame) {
+  const std::lock_guard lock{mutex_};
+  if (!queue_.push(frame, context_->in_flight_bytes_max)) return cluster::send_outcome::refused;
+  write_queued();
+  return cluster::send_outcome::accepted;
+}
+
+void line::write_queued() {
+  while (can_write_ && connection_) {
+    const byte_view content = queue_.next_bytes();
+    if (content.empty()) return;
+    const auto written = connection_->write(content);
+    can_write_ = written && *written != 0;
+    if (can_write_) queue_.handle_written(*written);
+    // After a failure, `read` ends the line, because the input may say why.
+    if (can_write_ || !written) continue;
+    context_->loop.when_ready(connection_->socket(), readiness::writable, [self = shared_from_this()] {
+      const std::lock_guard lock{self->mutex_};
+      self->can_write_ = true;
+      self->write_queued();
+    });
+  }
+}
+
+void line::read() {
+  decoded_messages input;
+  std::unique_lock lock{mutex_};
+  if (!connection_) return;
+  const bool is_open = connection_->receive(input) && !input.has_close;
+  lock.unlock();
+  if (is_open) return deliver(std::move(input.frames));
+  context_->receiver.handle_line_frames(address_, std::move(input.frames), peer_name_);
+  fail(input.has_reply ? "it runs a release before 0.6.0, or Ice's transport, and so admits no guests" : "");
+}
+
+void line::deliver(std::vector<bytes> frames) {
+  context_->receiver.handle_line_frames(address_, std::move(frames), peer_name_);
+  task next = [self = shared_from_this()] { self->read(); };
+  std::unique_lock lock{mutex_};
+  if (!connection_) return;
+  if (!context_->poller) return context_->loop.when_ready(connection_->socket(), readiness::readable, std::move(next));
+  if (context_->poller->when_readable(connection_->socket(), std::move(next))) return;
+  lock.unlock();
+  fail({});
+}
+
+void line::fail(std::string_view reason) {
+  if (is_closed_) return;
+  close();
+  context_->receiver.handle_line_ended(address_, reason);
+}
+
+void line::close() {
+  if (is_closed_.exchange(true)) return;
+  context_->lines.with([&](auto& lines) { lines.erase(address_); });
+  const std::lock_guard lock{mutex_};
+  connection_ = nullptr;
+}
+
+}  // namespace muster::net

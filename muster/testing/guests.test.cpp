@@ -1,0 +1,147 @@
+#include "muster/cluster/guests/wire.hpp"
+#include "muster/testing/callers.test.hpp"
+
+namespace muster::testing {
+namespace {
+
+class a_guest : public servers_and_callers {
+ protected:
+  service_host add_guest(const std::string& name = "guest") {
+    auto guest = add_caller(name, /*is_guest=*/true);
+    EXPECT_TRUE(find_printers(guest));
+    return guest;
+  }
+  static std::string gateway_of(const service_host& guest) { return guest.cluster()->members()->gateway; }
+  static std::string other_than(const std::string& server) { return server == "a" ? "b" : "a"; }
+  static actor_ref<page> printer_on(const service_host& host, const std::string& server) {
+    return host.receptionist().lookup(printer_key).all_refs[static_cast<std::size_t>(server.front() - 'a')];
+  }
+  bool has_metric(const std::string& server, const std::string& line) {
+    return host_of(server).cluster()->metrics().find("\nmuster_cluster_" + line + "\n") != std::string::npos;
+  }
+};
+
+TEST_F(a_guest, asks_all_kinds_of_actors_through_one_member) {
+  options_.nodes.seeds = {"a"};
+  const auto guest = add_guest();
+  for (const char* server : {"b", "c"}) nodes_->network().cut("guest", server);
+  const entities<page> trays{guest.system(), guest.cluster(), "trays"};
+  std::set<std::string> owners;
+  for (int i = 0; i < 20; ++i) owners.insert(nodes_->ask("guest", trays.ref(std::to_string(i)), page{}, 50ms).value());
+  EXPECT_EQ(owners.size(), 3U);
+  EXPECT_EQ(nodes_->ask("guest", printer_on(guest, "c"), page{}), "c");
+  EXPECT_EQ(
+      nodes_->ask("guest", cluster::singleton{guest.system(), guest.cluster(), guest.receptionist(), chief_key}.ref(),
+                  page{}),
+      "a");
+  EXPECT_EQ(host_of("a").cluster()->members()->members.size(), 3U);
+  EXPECT_TRUE(has_metric("a", "guests 1"));
+  stop(guest);
+  nodes_->advance(10ms);
+  EXPECT_TRUE(has_metric("a", "guests 0"));
+}
+
+TEST_F(a_guest, hosts_and_registers_nothing) {
+  const auto guest = add_guest();
+  const auto own = guest.spawn<printer>("printer", std::string{}, "guest", &printed_);
+  EXPECT_THROW(guest.offer(printer_key, own), refused);
+  EXPECT_THROW((entities<page>{guest.system(), guest.cluster(), "trays"}.host<printer>("guest", &printed_)), refused);
+  EXPECT_EQ(topic<page>(guest.receptionist(), "pages").subscribe(own).error().code, errc::unsupported);
+  guest.receptionist().tell(receptionist::register_{printer_key, own});
+  nodes_->advance(1s);
+  EXPECT_EQ((*nodes_)["guest"].log.values("registration_refused", "sentence").at(0),
+            "a guest cannot register an actor under 'printers'; only a member can");
+}
+
+TEST_F(a_guest, loses_only_the_requests_for_the_gateway_that_dies) {
+  const auto guest = add_guest();
+  const std::string gateway = gateway_of(guest);
+  auto lost = guest.system().ask(printer_on(guest, gateway), page{.takes = 2s}, 60s);
+  auto kept = guest.system().ask(printer_on(guest, other_than(gateway)), page{.takes = 500ms}, 60s);
+  nodes_->advance(490ms);
+  nodes_->kill(gateway);
+  const auto failed = nodes_->wait_for(std::move(lost), 1s);
+  EXPECT_EQ(failed.error().code, errc::unavailable);
+  EXPECT_FALSE(is_safe_to_repeat(failed.error()));
+  EXPECT_EQ(nodes_->wait_for(std::move(kept), 1s), other_than(gateway));
+  EXPECT_EQ(find_printers(guest).value().refs.size(), 2U);
+}
+
+TEST_F(a_guest, leaves_a_gateway_that_is_silent) {
+  const auto guest = add_guest();
+  const std::string gateway = gateway_of(guest);
+  nodes_->advance(60s);
+  ASSERT_EQ(gateway_of(guest), gateway);
+  nodes_->network().cut("guest", gateway);
+  EXPECT_EQ(nodes_->ask("guest", printer_on(guest, gateway), page{}), gateway);
+}
+
+TEST_F(a_guest, that_is_cut_off_knows_that_and_stays_ready_and_keeps_its_watches) {
+  const auto guest = add_guest();
+  const auto ended = std::make_shared<bool>(false);
+  guest
+      .spawn<bool>("watcher",
+                   [ended, watched = printer_on(guest, "b")](auto& self, bool has_ended) {
+                     *ended = has_ended;
+                     if (!has_ended) self.watch(watched, true);
+                   })
+      .tell(false);
+  nodes_->advance(1s);
+  nodes_->partition({"guest"});
+  nodes_->advance(2 * cluster::guests::contact_timeout);
+  EXPECT_FALSE(guest.receptionist().lookup(printer_key).is_complete());
+  EXPECT_EQ(guest.cluster()->why_not_ready(), "");
+  host_of("b").system().stop(printer_on(host_of("b"), "b"));
+  EXPECT_FALSE(*ended);
+  nodes_->heal();
+  EXPECT_EQ(find_printers(guest).value().all_refs.size(), 2U);
+  EXPECT_TRUE(nodes_->run_until([&] { return *ended; }, 1s));
+}
+
+TEST_F(a_guest, that_floods_an_actor_waits_while_others_are_served) {
+  const auto guest = add_guest();
+  std::vector<int> numbers(20'000);
+  std::iota(numbers.begin(), numbers.end(), 1);
+  for (const int number : numbers) printer_on(guest, "b").tell({number, 2ms});
+  nodes_->advance(5s);
+  EXPECT_EQ(nodes_->ask("a", printer_on(host_of("a"), "b"), page{}, 2s), "b");
+  nodes_->advance(60s);
+  std::erase(printed_["b"], 0);
+  EXPECT_TRUE(printed_["b"] == numbers) << printed_["b"].size();
+}
+
+TEST_F(a_guest, that_hangs_stalls_no_move_and_loses_its_place) {
+  options_.nodes.seeds = {"b"};
+  const auto guest = add_guest();
+  const cluster::singleton chief{guest.system(), guest.cluster(), guest.receptionist(), chief_key};
+  ASSERT_EQ(nodes_->ask("guest", chief.ref(), page{}), "a");
+  nodes_->pause("guest", 60s);
+  host_of("a").system().begin_shutdown();
+  nodes_->advance(1s);
+  EXPECT_TRUE(host_of("b").receptionist().lookup(chief_key).refs[0].address().node.name == "b");
+  nodes_->advance(12s);
+  EXPECT_TRUE(has_metric("b", "guests 0"));
+  nodes_->advance(48s);
+  EXPECT_EQ(nodes_->ask("guest", chief.ref(), page{}), "b");
+}
+
+TEST_F(a_guest, is_told_when_all_seeds_are_full) {
+  options_.nodes.guests_max = 1;
+  for (const char* name : {"one", "two", "three"}) add_guest(name);
+  const auto late = add_caller("four", /*is_guest=*/true);
+  EXPECT_NE(find_printers(late).error().message.find("limit of 1 guests (cluster.guests-max)"), std::string::npos);
+  stop(host_of("two"));
+  EXPECT_TRUE(find_printers(late));
+}
+
+TEST_F(a_guest, that_uses_ever_new_keys_follows_an_old_one_again) {
+  const auto guest = add_guest();
+  for (std::size_t i = 0; i < cluster::guests::followed_keys_max; ++i)
+    (void)guest.receptionist().lookup(any_key{std::to_string(i)});
+  nodes_->advance(10s);
+  EXPECT_FALSE(guest.receptionist().lookup(printer_key).is_complete());
+  EXPECT_EQ(find_printers(guest).value().refs.size(), 3U);
+}
+
+}  // namespace
+}  // namespace muster::testing
