@@ -44,6 +44,8 @@ if(micro)
   target_link_libraries(bench-micro PRIVATE
       muster_warnings muster_bench muster::ice muster::os muster_registry benchmark::benchmark_main)
 endif()
+add_subdirectory(instructions)
+add_dependencies(benchmarks bench-instructions)
 add_subdirectory(receptionist)
 add_subdirectory(services)
 if(tests)

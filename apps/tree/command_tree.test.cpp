@@ -56,8 +56,9 @@ std::string outcome_of(const std::string& line) {
                               registry_help("muster registry"));
       },
       [](const run_receptionist& to) {
-        return daemon_outcome(parse_receptionist_command_line("muster receptionist", to.arguments),
-                              receptionist_help("muster receptionist"));
+        const auto parsed = parse_receptionist_command_line("muster receptionist", to.arguments);
+        return parsed && !parsed->help.empty() ? parsed->help
+                                               : daemon_outcome(parsed, receptionist_help("muster receptionist"));
       },
       [](const auto&) { return std::string{}; }};
   return text_or_refusal(parse_command_line(std::span{words}.subspan(1)),

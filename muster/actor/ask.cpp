@@ -23,12 +23,20 @@ std::uint64_t next_unique_number(kernel_state& kernel) { return kernel.next_uniq
 
 pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
                          const terms& wanted)
-    : endpoint{ask_path(number), actor_incarnation{number}, local_hash(actor_incarnation{number})},
+    : endpoint{target && target->is_remote() ? ask_path(number) : std::string{}, actor_incarnation{number},
+               local_hash(actor_incarnation{number})},
       kernel_{std::move(kernel)},
       target_{std::move(target)},
       timeout_{wanted.timeout},
       record_{make_record(number, kernel_->executor().now(), wanted)},
       timer_{deadline_after(record_->time.start, timeout_), number} {}
+
+const std::string& pending_ask::late_path() const noexcept {
+  const std::string* known = late_path_;
+  if (known != nullptr) return *known;
+  auto made = std::make_unique<const std::string>(ask_path(incarnation().value()));
+  return late_path_.compare_exchange_strong(known, made.get()) ? *made.release() : *known;
+}
 
 actor_node pending_ask::node() const { return kernel_->node(); }
 
@@ -99,7 +107,7 @@ pending_ask::completion pending_ask::end() {
   if (has_ended_.exchange(true)) return nullptr;
   const endpoint_ptr keep_alive{this};
   unregister();
-  watchers_.notify_ended(keep_alive);
+  if (is_watched_) watchers_.notify_ended(keep_alive);
   return completion{this};
 }
 
@@ -155,7 +163,12 @@ void pending_ask::handle_timer(std::uint64_t) {
       fate));
 }
 
-void pending_ask::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }
+void pending_ask::add_watcher(const endpoint_ptr& watcher) {
+  // `end` uses these two in the other order, so at least one of the functions notifies the watcher.
+  is_watched_ = true;
+  if (has_ended_) watchers_.notify_ended(this);
+  watchers_.add(watcher, *this);
+}
 
 void pending_ask::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove(watcher); }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "muster/actor/ask_origin.hpp"
+#include "muster/actor/kernel/block_cache.hpp"
 #include "muster/actor/request.hpp"
 #include "muster/actor/timer_key.hpp"
 #include "muster/actor/warnings.hpp"
@@ -24,13 +25,15 @@ namespace muster::actor_kernel {
 /// - The target has stopped, or is a singleton or an entity, and no copy of `reply_to` is left.
 ///
 /// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
-class pending_ask : public endpoint {
+class pending_ask : public endpoint, public short_lived {
  public:
   struct terms {
     duration timeout;
     bool expires;  ///< the request is not handled after the timeout
     std::uint8_t depth;
   };
+
+  ~pending_ask() override { delete late_path_.load(); }
 
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
@@ -59,6 +62,9 @@ class pending_ask : public endpoint {
   [[nodiscard]] bool targets_node(const actor_node& target_node) const {
     return target_ && target_->is_remote() && target_->node() == target_node;
   }
+
+  /// May be null.
+  [[nodiscard]] const endpoint* target() const noexcept { return target_.get(); }
 
   // These functions count the holders of `reply_to`, because any holder may still answer. The holders are the local
   // `reply_endpoint` and each node to which `reply_to` was sent.
@@ -93,6 +99,7 @@ class pending_ask : public endpoint {
 
   /// Passes the error to the asker. Runs on the thread that ended the ask.
   virtual void complete(error cause) = 0;
+  [[nodiscard]] const std::string& late_path() const noexcept final;
   void unregister();
   void end_without_answer();
 
@@ -109,6 +116,8 @@ class pending_ask : public endpoint {
   std::atomic<bool> target_stopped_{false};
   std::atomic<bool> is_watching_{false};
   std::atomic<bool> was_sent_again_{false};  ///< so an undelivered message with `reply_to` may not be the request
+  std::atomic<bool> is_watched_{false};
+  mutable std::atomic<const std::string*> late_path_{nullptr};  ///< owned
   watcher_set watchers_;
 };
 
@@ -152,10 +161,10 @@ class typed_ask final : public pending_ask {
 /// The object that `reply_to` points to. It forwards calls to the `pending_ask`, and is destroyed with the last local
 /// copy of `reply_to`.
 template <typename Reply, typename Ask>
-class reply_endpoint final : public endpoint {
+class reply_endpoint final : public endpoint, public short_lived {
  public:
   explicit reply_endpoint(boost::intrusive_ptr<Ask> pending)
-      : endpoint{pending->path(), pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {
+      : endpoint{/*path=*/{}, pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {
     ask_->add_holder();
   }
   reply_endpoint(const reply_endpoint&) = delete;
@@ -182,6 +191,8 @@ class reply_endpoint final : public endpoint {
   void refuse_call(const error& cause) override { ask_->refuse_call(cause); }
 
  private:
+  [[nodiscard]] const std::string& late_path() const noexcept override { return ask_->path(); }
+
   const boost::intrusive_ptr<Ask> ask_;
 };
 

@@ -23,7 +23,7 @@ std::vector<busy_actor> busiest_actors(kernel_state& kernel, std::size_t count_m
   kernel.for_each_actor([&](cell& actor) {
     const actor_meter& meter = actor.meter();
     busy_actor entry{.actor = &actor,
-                     .queued_count = meter.shared() != nullptr ? meter.queued_count() : actor.queued_calls(),
+                     .queued_count = meter.shared() != nullptr ? meter.queued_count() : actor.intake().queued_calls(),
                      .handled_count = meter.handled_count(),
                      .handler_time = meter.handler_time()};
     const auto running = std::ranges::find(handlers, entry.actor, &running_handler::actor);

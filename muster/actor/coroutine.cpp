@@ -79,12 +79,12 @@ awaitable<void> start_sleep(cell& owner, duration delay) {
   auto state = std::make_shared<typed_work_state<void>>(owner);
   state->outcome.emplace();
   state->sleeps_until = deadline_after(owner.now(), delay);
-  owner.set_timer(delay, /*period=*/duration{0}, done_signal(state));
+  owner.instance().set_timer(delay, /*period=*/duration{0}, done_signal(state));
   return awaitable<void>{std::move(state)};
 }
 
 void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call) {
-  location.parent->handle_blocking_call();
+  location.parent->intake().handle_blocking_call();
   using factory = typed_instance_factory<blocking_caller, blocking_call>;
   auto spawned = spawn_at(location, {.threads = actor_threads::blocking}, "a blocking call",
                           make_as<instance_factory<std::monostate>, factory>(

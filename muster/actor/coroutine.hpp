@@ -23,7 +23,8 @@ void start_blocking_call(const spawn_location& location, std::shared_ptr<work_st
 /// Completes an ask of an actor.
 template <typename Reply>
 struct awaited_answer {
-  explicit awaited_answer(cell& owner) : state{std::make_shared<typed_work_state<Reply>>(owner)}, asker{&owner} {
+  explicit awaited_answer(cell& owner)
+      : state{std::allocate_shared<typed_work_state<Reply>>(short_lived_allocator<char>{}, owner)}, asker{&owner} {
     state->asked_at = owner.now();
   }
 

@@ -69,11 +69,13 @@ std::vector<std::uint64_t> coroutine_set::drop_ended_instances() {
   return ended;
 }
 
-void coroutine_set::destroy_all() noexcept {
+std::size_t coroutine_set::destroy_all() noexcept {
+  const std::size_t count = entries_.size();
   for (const entry& each : entries_) each.context.finish_run(request_outcome::cancelled);
   // The newest goes first, as on a stack.
   while (!entries_.empty()) entries_.back().frame.destroy();
   (void)drop_ended_instances();
+  return count;
 }
 
 void coroutine_set::handle_exception(std::exception_ptr exception) noexcept {

@@ -45,11 +45,13 @@ class coroutine_set {
   void remove(position ended) noexcept;
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
+  [[nodiscard]] bool interleaves() const noexcept { return size_max_ > 1; }
   /// The lowest depth of the asks that the coroutines make, or 0 if there is no coroutine.
   [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
   /// True if each coroutine has stalled.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
-  void destroy_all() noexcept;
+  /// Returns their number.
+  std::size_t destroy_all() noexcept;
   /// Keeps a copy of `token` until the present coroutines have ended.
   void hold_until_ended(const std::shared_ptr<void>& token) {
     for (entry& waiting : entries_) waiting.tokens.push_back(token);

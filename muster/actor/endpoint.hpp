@@ -66,14 +66,14 @@ class endpoint {
   endpoint(const endpoint&) = delete;
   endpoint& operator=(const endpoint&) = delete;
 
-  [[nodiscard]] const std::string& path() const noexcept { return path_; }
+  [[nodiscard]] const std::string& path() const noexcept { return path_.empty() ? late_path() : path_; }
   [[nodiscard]] actor_incarnation incarnation() const noexcept { return incarnation_; }
   /// The endpoint's node. For a local actor, the result changes when `kernel_state::set_node` is called.
   [[nodiscard]] virtual actor_node node() const = 0;
   [[nodiscard]] virtual bool is_remote() const noexcept { return false; }
   /// The local actor system that created this endpoint.
   [[nodiscard]] virtual const kernel_state& kernel() const noexcept = 0;
-  [[nodiscard]] actor_address address() const { return {node(), path_, incarnation_}; }
+  [[nodiscard]] actor_address address() const { return {node(), path(), incarnation_}; }
   [[nodiscard]] std::size_t hash() const noexcept { return hash_; }
   /// Computes the hash of a local endpoint. The incarnation suffices, because it is unique in the actor system.
   [[nodiscard]] static std::size_t local_hash(actor_incarnation number) noexcept {
@@ -137,6 +137,9 @@ class endpoint {
   friend void intrusive_ptr_release(const endpoint* target) noexcept {
     if (target->references_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete target;
   }
+
+  /// For an endpoint that is made without its path, because that is seldom read.
+  [[nodiscard]] virtual const std::string& late_path() const noexcept { return path_; }
 
   const std::string path_;
   const actor_incarnation incarnation_;

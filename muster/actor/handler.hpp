@@ -72,7 +72,7 @@ struct answer_sender {
 
   void send(result<Reply> outcome) const {
     [[maybe_unused]] const duration queued_time =
-        handler_cell->handle_answered(outcome ? request_outcome::handled : request_outcome::error);
+        handler_cell->intake().handle_answered(outcome ? request_outcome::handled : request_outcome::error);
     if (!outcome) return answer_with_error(*handler_cell, reply_to, outcome.error());
     if constexpr (!is_call_reply<Sent> && std::is_void_v<Reply>) {
       reply_to.tell(Sent{});
@@ -93,7 +93,7 @@ struct answer_sender {
       owed.settle();
       if (state->exception) {
         answer_with_exception(*handler_cell, reply_to, state->exception);
-        return handler_cell->coroutines().handle_exception(state->exception);
+        return handler_cell->instance().coroutines().handle_exception(state->exception);
       }
       auto outcome = state->take_outcome();
       if constexpr (std::is_void_v<T>) {
@@ -159,7 +159,7 @@ void dispatch(Handler& handler, actor_context<M>& self, A message) {  // NOLINT(
   if constexpr (is_variant<A>) {
     std::visit([&](auto& content) { dispatch(handler, self, std::move(content)); }, message);
   } else if constexpr (is_call<A>) {
-    if (!self.kernel_cell().admit_call(message.time, type_of<decltype(A::content)>, message.reply_to)) return;
+    if (!self.kernel_cell().intake().admit_call(message.time, type_of<decltype(A::content)>, message.reply_to)) return;
     handle_and_answer<answer_type<decltype(A::content)>>(handler, self, std::move(message.content),
                                                          std::move(message.reply_to));
   } else if constexpr (names_reply<A>) {

@@ -5,6 +5,7 @@
 
 #include <boost/smart_ptr/intrusive_ref_counter.hpp>
 
+#include "muster/actor/kernel/block_cache.hpp"
 #include "muster/actor/request_outcome.hpp"
 #include "muster/base/instant.hpp"
 
@@ -21,7 +22,8 @@ struct work_figures;
 /// One run of a handler that is measured or traced. It feeds the metrics, and calls the `trace_hooks`. The handler's
 /// coroutines share it through their `work_context`, so it lasts until the last of them has ended. Only the actor's
 /// turns use it.
-class handler_run final : public boost::intrusive_ref_counter<handler_run, boost::thread_unsafe_counter> {
+class handler_run final : public boost::intrusive_ref_counter<handler_run, boost::thread_unsafe_counter>,
+                          public short_lived {
  public:
   struct subject {
     const message_type& type;

@@ -37,6 +37,16 @@ void kernel_state::set_route(std::shared_ptr<remote_route> route) {
 
 // --- the directory ---
 
+cell* kernel_state::directory::find(std::string_view path, actor_incarnation incarnation) const {
+  for (auto [next, end] = by_path.equal_range(path); next != end; ++next) {
+    cell& found = *next->second;
+    if (incarnation == any_incarnation ? !found.life().is_superseded() : found.incarnation() == incarnation) {
+      return &found;
+    }
+  }
+  return nullptr;
+}
+
 result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
   std::vector<std::function<void()>> observers;
   auto added = directory_.with([&](directory& locked) -> result<void> {
@@ -45,12 +55,14 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
         (!accepts_top_level && added_cell->tree_level() != cell::level::child)) {
       return fail(errc::unavailable, "the actor system '{}' is stopping and accepts no new actors", options_.name);
     }
-    if (!locked.by_path.emplace(added_cell->path(), added_cell).second) {
+    if (added_cell->has_chosen_name() && locked.find(added_cell->path(), any_incarnation) != nullptr &&
+        !added_cell->life().is_superseded()) {
       return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
     }
+    locked.by_path.emplace(added_cell->path(), added_cell);
     if (added_cell->tree_level() == cell::level::user) locked.user_actors.push_back(*added_cell);
     if (added_cell->tree_level() == cell::level::system) locked.system_actors.push_back(*added_cell);
-    observers = observers_of(locked, added_cell->path());
+    if (!locked.observers.empty()) observers = observers_of(locked, added_cell->path());
     return {};
   });
   for (const auto& on_change : observers) on_change();
@@ -59,7 +71,8 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
 
 void kernel_state::remove(const cell& stopped) {
   const auto observers = directory_.with([&](directory& locked) {
-    locked.by_path.erase(stopped.path());
+    const auto [first, last] = locked.by_path.equal_range(stopped.path());
+    locked.by_path.erase(std::find_if(first, last, [&](const auto& entry) { return entry.second == &stopped; }));
     return observers_of(locked, stopped.path());
   });
   for (const auto& on_change : observers) on_change();
@@ -121,15 +134,20 @@ boost::intrusive_ptr<pending_ask> kernel_state::find_ask(std::uint64_t number) c
   });
 }
 
-void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause) {
+std::vector<boost::intrusive_ptr<pending_ask>> kernel_state::find_asks(
+    const std::function<bool(const pending_ask&)>& matches) const {
   std::vector<boost::intrusive_ptr<pending_ask>> unanswered;
   directory_.with([&](const directory& locked) {
     for (const auto& [number, pending] : locked.asks) {
       if (matches(*pending)) unanswered.push_back(pending);
     }
   });
-  std::ranges::sort(unanswered, {}, [](const auto& pending) { return pending->incarnation(); });  // oldest first
-  for (const auto& pending : unanswered) pending->fail_with(cause);
+  std::ranges::sort(unanswered, {}, [](const auto& pending) { return pending->incarnation(); });
+  return unanswered;
+}
+
+void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause) {
+  for (const auto& pending : find_asks(matches)) pending->fail_with(cause);
 }
 
 void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
@@ -155,9 +173,7 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
       path.remove_prefix(prefix.size());
       return nullptr;  // `mount::find` is called below, outside the lock
     }
-    if (const auto found = locked.by_path.find(path); found != locked.by_path.end()) {
-      return incarnation == any_incarnation || found->second->incarnation() == incarnation ? found->second : nullptr;
-    }
+    if (cell* const found = locked.find(path, incarnation)) return found;
     const auto found_ask = locked.asks.find(incarnation.value());
     return found_ask != locked.asks.end() && found_ask->second->path() == path ? found_ask->second : nullptr;
   });
@@ -166,10 +182,7 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
 }
 
 endpoint_ptr kernel_state::find(std::string_view path) const {
-  return directory_.with([&](const directory& locked) -> endpoint_ptr {
-    const auto found = locked.by_path.find(path);
-    return found != locked.by_path.end() ? found->second : nullptr;
-  });
+  return directory_.with([&](const directory& locked) -> endpoint_ptr { return locked.find(path, any_incarnation); });
 }
 
 std::size_t kernel_state::actor_count() const {
@@ -229,8 +242,8 @@ std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors(placed_
   std::vector<boost::intrusive_ptr<cell>> active;
   directory_.with([&](const directory& locked) {
     for (const auto& [path, target] : locked.by_path) {
-      if (!path.starts_with("/user/") || (placed == placed_actors::left_out && target->is_leased())) continue;
-      if (target->is_busy() || target->may_have_coroutines()) active.push_back(target);
+      if (!path.starts_with("/user/") || (placed == placed_actors::left_out && target->life().is_leased())) continue;
+      if (target->is_busy() || target->instance().used_coroutines() != nullptr) active.push_back(target);
     }
   });
   std::ranges::sort(active, {}, [](const auto& target) { return target->incarnation(); });
@@ -268,7 +281,7 @@ void kernel_state::begin_shutdown(std::optional<duration> timeout) {
 }
 
 void kernel_state::stop_user_actors(const stop_schedule& times) {
-  for (const auto& active : active_user_actors(placed_actors::left_out)) active->stop_when_stalled(times);
+  for (const auto& active : active_user_actors(placed_actors::left_out)) active->life().stop_when_stalled(times);
   run_step(directory_.with([](directory& locked) {
     if (locked.current_phase != phase::leaving) return shutdown_step{};
     locked.current_phase = phase::stopping_user;
@@ -338,7 +351,7 @@ result<void> kernel_state::give_up(duration timeout) {
                   busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names)};
   write(event{severity::error, "actors_given_up"}.with("system", options_.name).with("actors", names));
   for (const auto& target : busy) {
-    target->give_up();
+    target->life().give_up();
   }
   finish();
   // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.

@@ -80,6 +80,9 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void remove_ask(const endpoint& pending);
   /// Null if the ask has ended.
   [[nodiscard]] boost::intrusive_ptr<pending_ask> find_ask(std::uint64_t number) const;
+  /// The open asks that match, oldest first. `matches` runs under a lock.
+  [[nodiscard]] std::vector<boost::intrusive_ptr<pending_ask>> find_asks(
+      const std::function<bool(const pending_ask&)>& matches) const;
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
   /// Fails the asks with this type of request to the singleton or entity at this path, whose host cannot read it.
@@ -133,12 +136,14 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     stopped,
   };
   struct directory {
-    // The keys point into the cells' paths.
-    std::unordered_map<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
+    // The keys point into the cells' paths. Of the cells with one path, all but one are superseded.
+    std::unordered_multimap<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
     // These two hold only top-level actors.
     cell_list user_actors;
     cell_list system_actors;
-    std::unordered_map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
+    std::unordered_map<std::uint64_t, boost::intrusive_ptr<pending_ask>, std::hash<std::uint64_t>, std::equal_to<>,
+                       short_lived_allocator<std::pair<const std::uint64_t, boost::intrusive_ptr<pending_ask>>>>
+        asks;
     std::multimap<std::uint64_t, std::shared_ptr<void>> tokens_of_asks;  // see `hold_until_asks_end`
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
@@ -146,7 +151,11 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::optional<stop_schedule> stop_times;  // set when the shutdown begins
     std::uint64_t awaited_actor{0};           // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
+
+    /// With `any_incarnation`, the actor that has this path's name now. May be null.
+    [[nodiscard]] cell* find(std::string_view path, actor_incarnation incarnation) const;
   };
+
   struct shutdown_step {
     std::vector<endpoint_ptr> targets;
     stop_when stop_mode{stop_when::drained};

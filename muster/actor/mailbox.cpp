@@ -14,7 +14,7 @@ envelope* mailbox::oldest_first(envelope* newest) noexcept {
 }
 
 envelope* mailbox::take() noexcept {
-  // Another thread may close the mailbox at any time (`cell::give_up` does, when a shutdown times out). Use
+  // Another thread may close the mailbox at any time (`life_driver::give_up` does, when a shutdown times out). Use
   // compare-and-swap, because a plain exchange could overwrite `closed_mark()`.
   envelope* top = top_.load(std::memory_order_acquire);
   do {

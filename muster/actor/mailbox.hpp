@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "muster/actor/kernel/block_cache.hpp"
 #include "muster/actor/message_name.hpp"
 #include "muster/actor/request_record.hpp"
 #include "muster/actor/trace.hpp"
@@ -13,7 +14,7 @@ class cell;
 
 /// An item in a mailbox: a message, or an internal *signal* such as a request to stop. The mailbox owns the envelope
 /// until the actor takes it in a *turn*, which is one run of the actor on a thread.
-class envelope {
+class envelope : public short_lived {
  public:
   envelope() = default;
   envelope(const envelope&) = delete;

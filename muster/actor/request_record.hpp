@@ -9,6 +9,7 @@
 #include <boost/smart_ptr/intrusive_ref_counter.hpp>
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/actor/kernel/block_cache.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
@@ -27,7 +28,7 @@ struct request_time {
 /// Travels with the request of an ask until a handler has it: in its envelope, and between nodes in the link's heading.
 /// So each queue on the way can judge the request, and tell its caller, without decoding it. See
 /// docs/internals/adr/0035.
-class request_record final : public boost::intrusive_ref_counter<request_record> {
+class request_record final : public boost::intrusive_ref_counter<request_record>, public short_lived {
  public:
   request_record(std::uint64_t ask_number, request_time allowed_time, std::uint8_t ask_depth,
                  std::shared_ptr<const actor_node> asking_node = {}) noexcept

@@ -20,8 +20,9 @@ void check_room_after(duration delay, cell& sender, std::function<bool()> has_ro
     if (sender.now() >= deadline) return done(no_room());
     check_room_after(room_check_interval, sender, has_room, deadline, done);
   };
-  sender.set_timer(delay, /*period=*/duration{0},
-                   make_envelope<call_envelope<std::function<void()>>>(sender.work().for_later(), std::move(check)));
+  sender.instance().set_timer(
+      delay, /*period=*/duration{0},
+      make_envelope<call_envelope<std::function<void()>>>(sender.work().for_later(), std::move(check)));
 }
 
 }  // namespace

@@ -44,9 +44,9 @@ class round_signal final : public envelope {
  public:
   round_signal(std::shared_ptr<settling_round> round, bool waits) noexcept : round_{std::move(round)}, waits_{waits} {}
   void deliver(cell& to) override {
-    if (!to.has_open_coroutines()) return;
+    if (!to.instance().has_open_coroutines()) return;
     round_->has_found_work = true;
-    to.coroutines().hold_until_ended(round_);
+    to.instance().coroutines().hold_until_ended(round_);
   }
   [[nodiscard]] bool waits_with_messages() const noexcept override { return waits_; }
   [[nodiscard]] bool overtakes(const cell&) const noexcept override { return !waits_; }
@@ -62,8 +62,8 @@ class probe_signal final : public envelope {
       : probe_{std::move(probe)}, times_{times} {}
   void deliver(cell& to) override {
     // A loop in `on_start` serves no caller, and has no end.
-    if (!to.has_open_coroutines() || to.is_in_on_start()) return;
-    if (!to.coroutines().has_stalled(times_, to.now())) probe_->has_found_work = true;
+    if (!to.instance().has_open_coroutines() || to.life().cycle().stage == life_stage::loading) return;
+    if (!to.instance().coroutines().has_stalled(times_, to.now())) probe_->has_found_work = true;
   }
   [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
 

@@ -29,6 +29,7 @@ std::string_view parent_path_of(const spawn_location& location) {
 }
 
 std::string generated_path(const spawn_location& location, actor_incarnation incarnation) {
+  if (location.name_stem.empty()) return numbered_path(parent_path_of(location), "/$", incarnation.value());
   constexpr std::size_t stem_bytes_max = 64;
   std::string prefix = "/";
   for (const char letter : location.name_stem.substr(0, stem_bytes_max))
@@ -74,7 +75,7 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
 }
 
 result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* parent) {
-  if (parent != nullptr && !parent->accepts_children()) {
+  if (parent != nullptr && (!parent->life().cycle().is_alive() || parent->life().cycle().is_ending())) {
     return fail(errc::unavailable, "{} is stopping and cannot spawn new children", parent->path());
   }
   auto& executor = new_cell->shared_kernel()->executor();
@@ -86,8 +87,8 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
     if (has_own_thread) executor.dismiss(*new_cell);  // ends the thread
     return added;
   }
-  if (parent != nullptr) parent->add_child(*new_cell);
-  new_cell->begin();
+  if (parent != nullptr) parent->instance().children().push_back(*new_cell);
+  executor.execute_first(*new_cell);  // the first turn creates the instance
   return {};
 }
 

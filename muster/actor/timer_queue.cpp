@@ -26,12 +26,12 @@ void timer_queue::add(const timer_key& key, endpoint_ptr target) {
 
 void timer_queue::cancel(const timer_key& key) {
   // The entry may hold the last reference to the timer's target, whose destructor should not run under the lock.
-  std::map<timer_key, endpoint_ptr>::node_type cancelled;
+  timer_map::node_type cancelled;
   state_.with([&](state& locked) { cancelled = locked.timers.extract(key); });
 }
 
 void timer_queue::close() {
-  std::map<timer_key, endpoint_ptr> dropped;
+  timer_map dropped;
   state_.with([&](state& locked) {
     locked.closed = true;
     dropped.swap(locked.timers);

@@ -6,6 +6,7 @@
 #include "muster/actor/endpoint.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/block_cache.hpp"
 #include "muster/actor/timer_key.hpp"
 #include "muster/base/instant.hpp"
 
@@ -27,8 +28,10 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
   void run() noexcept override;
 
  private:
+  using timer_map =
+      std::map<timer_key, endpoint_ptr, std::less<>, short_lived_allocator<std::pair<const timer_key, endpoint_ptr>>>;
   struct state {
-    std::map<timer_key, endpoint_ptr> timers;
+    timer_map timers;
     /// The time of the alarm, or `instant_never` if none is set. It is never later than the earliest timer.
     instant alarm{instant_never};
     bool closed{false};

@@ -46,16 +46,12 @@ turn_watch::watched_thread::~watched_thread() {
 turn_watch::scope::scope(cell& actor, const message_type& operation) noexcept
     : thread_{actor.suits_tellers() ? nullptr : this_watched_thread} {
   if (thread_ == nullptr) return;
-  note_operation(operation);
+  thread_->note(operation);
   thread_->actor_.store(&actor, std::memory_order_release);
 }
 
 void turn_watch::note_operation(const message_type& operation) noexcept {
-  watched_thread* const thread = this_watched_thread;
-  if (thread == nullptr) return;
-  thread->operation_count_.store(thread->operation_count_.load(std::memory_order_relaxed) + 1,
-                                 std::memory_order_relaxed);
-  thread->operation_.store(&operation, std::memory_order_release);
+  if (this_watched_thread != nullptr) this_watched_thread->note(operation);
 }
 
 void turn_watch::forget_actor() noexcept {

@@ -29,6 +29,11 @@ class turn_watch {
    private:
     friend class turn_watch;
 
+    void note(const message_type& operation) noexcept {
+      operation_count_.store(operation_count_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+      operation_.store(&operation, std::memory_order_release);
+    }
+
     turn_watch& watch_;
     // Only the thread itself writes these.
     std::atomic<cell*> actor_{nullptr};

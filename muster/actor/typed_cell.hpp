@@ -67,7 +67,7 @@ class call_envelope final : public envelope {
  public:
   call_envelope(work_context origin, Function function) : origin_{std::move(origin)}, function_{std::move(function)} {}
   void deliver(cell& to) override {
-    if (to.try_continue(origin_)) function_();
+    if (to.instance().try_continue(origin_)) function_();
   }
 
  private:
@@ -106,8 +106,8 @@ class typed_cell final : public cell {
     return nullptr;
   }
 
-  /// Passes a message to the user's actor object, `instance_`, which must exist. Call it only within `cell::run`.
-  void receive(M&& message) { instance_->receive(context_, std::move(message)); }
+  /// Passes a message to the user's actor object, which must exist. Call it only within `cell::run`.
+  void receive(M&& message) { object().receive(context_, std::move(message)); }
 
   using cell::publish_unhandled;
 
@@ -123,20 +123,17 @@ class typed_cell final : public cell {
   }
 
   void make_instance() override {
-    instance_ = factory_->make();
-    instance_->on_start(context_);
+    instance().set_object({factory_->make().release(), [](void* made) { delete static_cast<actor<M>*>(made); }});
+    object().on_start(context_);
   }
-  void call_on_stop() override { instance_->on_stop(context_); }
-  void call_on_drained() override { instance_->on_drained(context_); }
-  void call_on_terminated(terminated notice) override { instance_->on_terminated(context_, notice); }
-  void drop_instance() noexcept override { instance_.reset(); }
-  std::shared_ptr<void> release_instance() override { return std::move(instance_); }
+  void call_on_stop() override { object().on_stop(context_); }
+  void call_on_drained() override { object().on_drained(context_); }
+  void call_on_terminated(terminated notice) override { object().on_terminated(context_, notice); }
   void drop_factory() noexcept override { factory_.reset(); }
-  [[nodiscard]] bool has_instance() const noexcept override { return instance_ != nullptr; }
+  [[nodiscard]] actor<M>& object() const noexcept { return *static_cast<actor<M>*>(instance().object()); }
 
   std::unique_ptr<instance_factory<M>> factory_;
   actor_context<M> context_;
-  std::unique_ptr<actor<M>> instance_;
 };
 
 template <typename M>
@@ -325,7 +322,7 @@ void actor_context<M>::call_when_drained() noexcept {
 
 template <typename M>
 void actor_context<M>::stop() {
-  cell_.stop_self();
+  cell_.life().quit();
 }
 
 template <typename M>
@@ -335,35 +332,36 @@ void actor_context<M>::stop(const any_ref& target, stop_when stop_mode) const {
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target) {
-  cell_.watch(target, /*notification=*/nullptr);
+  cell_.instance().watch(target, /*notification=*/nullptr);
 }
 
 template <typename M>
 void actor_context<M>::watch(const any_ref& target, M notification) {
-  cell_.watch(target, actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(notification)));
+  cell_.instance().watch(target,
+                         actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(notification)));
 }
 
 template <typename M>
 void actor_context<M>::unwatch(const any_ref& target) {
-  cell_.unwatch(target);
+  cell_.instance().unwatch(target);
 }
 
 template <typename M>
 timer_id actor_context<M>::after(duration delay, M message) {
-  return cell_.set_timer(delay, /*period=*/duration{0},
-                         actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
+  return cell_.instance().set_timer(delay, /*period=*/duration{0},
+                                    actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
 }
 
 template <typename M>
 timer_id actor_context<M>::every(duration period, M message) requires std::copy_constructible<M> {
   MUSTER_INVARIANT(period > duration{0}, "the period of a repeating timer must be above zero");
-  return cell_.set_timer(/*delay=*/period, period,
-                         actor_kernel::make_envelope<actor_kernel::repeated_envelope<M>>(std::move(message)));
+  return cell_.instance().set_timer(
+      /*delay=*/period, period, actor_kernel::make_envelope<actor_kernel::repeated_envelope<M>>(std::move(message)));
 }
 
 template <typename M>
 bool actor_context<M>::cancel(timer_id id) {
-  return cell_.cancel_timer(id);
+  return cell_.instance().cancel_timer(id);
 }
 
 template <typename M>

@@ -20,7 +20,8 @@ class undecoded_message : public envelope {
   void deliver(cell& to) final;
 
   [[nodiscard]] virtual byte_view content() const noexcept = 0;
-  [[nodiscard]] virtual bool is_from_guest() const noexcept { return false; }
+  /// The node that has sent or forwarded it.
+  [[nodiscard]] virtual const actor_node& sender() const noexcept = 0;
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
   virtual void decode_for(endpoint& receiver) noexcept = 0;
   /// The bytes have gone on to another node.

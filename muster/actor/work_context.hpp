@@ -12,7 +12,7 @@ namespace muster::actor_kernel {
 struct work_context {
   /// The deadline of the call that the code handles, or `instant_never`.
   [[nodiscard]] instant deadline() const noexcept { return request ? request->time.deadline : instant_never; }
-  /// The context for a callback that the code arranges. Pass it to `cell::try_continue` before the callback runs.
+  /// The context for a callback that the code arranges. Pass it to `instance::try_continue` before the callback runs.
   [[nodiscard]] work_context for_later() const noexcept { return {nullptr, generation, ask_depth, trace}; }
   void finish_run(request_outcome outcome) const noexcept {
     if (run) run->finish(outcome);

@@ -22,7 +22,7 @@ struct waiting_call {
   class promise_type {
    public:
     promise_type(const std::shared_ptr<work_state>& work, const task& /*then*/)
-        : work_{*work}, coroutines_{work->owner().coroutines()}, position_{coroutines_.add()} {}
+        : work_{*work}, coroutines_{work->owner().instance().coroutines()}, position_{coroutines_.add()} {}
     promise_type(const promise_type&) = delete;
     promise_type& operator=(const promise_type&) = delete;
     ~promise_type() { coroutines_.remove(position_); }
@@ -53,8 +53,8 @@ waiting_call await_and_call([[maybe_unused]] std::shared_ptr<work_state> work, t
 
 void work_state::handle_done() {
   is_done_ = true;
-  if (!owner_->is_running() || !owner_->has_generation(generation_)) return;
-  for (const auto waiter : std::exchange(waiters_, {})) owner_->coroutines().wake(waiter);
+  if (!owner_->instance().has_generation(generation_)) return;
+  for (const auto waiter : std::exchange(waiters_, {})) owner_->instance().coroutines().wake(waiter);
   if (then_) std::exchange(then_, {})();
 }
 

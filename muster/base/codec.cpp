@@ -60,6 +60,7 @@ std::uint64_t byte_reader::u64() noexcept {
 }
 
 std::uint64_t byte_reader::size() noexcept {
+  if (!rest_.empty() && rest_.front() < 0x80U) return std::exchange(rest_, rest_.subspan(1)).front();
   std::uint64_t value = 0;
   for (unsigned shift = 0; shift < 64; shift += 7) {
     const auto octet = u8();

@@ -84,7 +84,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &to_->type; }
   [[nodiscard]] bool has_credit() const noexcept override { return has_credit_; }
   [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
-  [[nodiscard]] bool is_from_guest() const noexcept override { return to_->link && to_->link->leads_to_guest(); }
+  [[nodiscard]] const actor_node& sender() const noexcept override {
+    return to_->link ? to_->link->settings().peer : to_->old_peer;
+  }
   void handle_passed_on() noexcept override { is_used_ = true; }
   void handle_discarded(const actor_kernel::cell&) override {
     if (to_->link && !request) to_->link->report_discarded(heading(), content());

@@ -21,7 +21,7 @@ class mark_signal final : public actor_kernel::envelope {
       : link_{std::move(link)}, path_{path}, mark_{mark} {}
   ~mark_signal() override { link_->send_notice({.path = path_, .name = link_notice::credit}, links::encode(mark_)); }
 
-  void deliver(actor_kernel::cell& to) override { mark_.capacity = to.capacity(); }
+  void deliver(actor_kernel::cell& to) override { mark_.capacity = to.intake().capacity(); }
   [[nodiscard]] bool waits_with_messages() const noexcept override { return true; }
 
  private:

@@ -143,6 +143,7 @@ void node_actor::handle(context& self, const node_input::connection_accepted& in
 void node_actor::handle(context& self, const node_input::connection_failed& input) {
   exchange_.links().handle_connection_lost(input.address);
   if (input.was_refused) {
+    tenant_group_.handle_connection_refused(input.address);
     core_->handle_connection_refused(input.address, self.now());
   } else {
     core_->handle_connection_lost(input.address, self.now());

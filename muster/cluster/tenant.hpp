@@ -37,6 +37,8 @@ struct tenant_news {
   duration majority_delay{0};
   std::size_t message_bytes_max{0};  ///< the limit for a message to another node
 
+  std::set<actor_node> dead{};  ///< the unreachable members at whose addresses no process listens
+
   // The remaining fields are empty without an arbiter.
   /// The nodes that may be running the work, even if they are in `silenced` or are not members.
   std::set<actor_node> possible_owners{};

@@ -15,7 +15,19 @@ void tenant_group::renew_lease() {
   if (!tenants_.empty() && update_lease()) notify_tenants();
 }
 
+void tenant_group::handle_connection_refused(std::string_view address) {
+  if (tenants_.empty()) return;
+  const auto snapshot = core_.members();
+  const auto found = std::ranges::find(snapshot->members, address, &member::address);
+  if (found != snapshot->members.end() && refusing_.insert(found->node).second && !found->is_reachable) {
+    notify_tenants();
+  }
+}
+
 void tenant_group::handle_effects(const ready& effects) {
+  for (const member_event& change : effects.events) {
+    if (change.kind != member_event_kind::unreachable) refusing_.erase(change.node);
+  }
   if (tenants_.empty() || (!effects.members_changed && effects.news.nodes.empty())) return;
   update_lease();
   notify_tenants();
@@ -85,6 +97,8 @@ bool tenant_group::update_lease() {
 }
 
 void tenant_group::notify_tenants() {
+  std::set<actor_node> dead = refusing_;
+  std::erase_if(dead, [&](const actor_node& node) { return core_.is_reachable(node); });
   // `silenced` lists the members whose work the tenants may take over. If this node has lost the majority, `serves()`
   // is false and `reported_unreachable()` lists all other members, although they may still run their work. So
   // `silenced` stays empty in that case.
@@ -94,7 +108,8 @@ void tenant_group::notify_tenants() {
                            .leave_guard = leave_guard_.lock(),
                            .seed_count = core_.seed_count(),
                            .majority_delay = core_.majority_delay(),
-                           .message_bytes_max = core_.settings().frame_bytes_max};
+                           .message_bytes_max = core_.settings().frame_bytes_max,
+                           .dead = std::move(dead)};
   if (!arbitration_) {
     for (const auto& tenant : tenants_) tenant.tell(update);
     return;

@@ -36,6 +36,7 @@ class tenant_group {
   /// `node_core::poll_ready`. Call this function before the frames in `effects` are sent, because those frames may let
   /// other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
+  void handle_connection_refused(std::string_view address);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another;
   /// the caller must then not report it as a dead letter. If the recipient does not exist, the sending tenant gets
   /// `tenant_absent`, provided that it accepts this message type.
@@ -75,6 +76,7 @@ class tenant_group {
   // answer: an older roster may lack a node that has found the tenant absent and taken the work.
   std::map<std::string, std::uint64_t> first_calls_;
   std::vector<actor_ref<tenant_news>> tenants_;
+  std::set<actor_node> refusing_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
   // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. This node has a quorum while

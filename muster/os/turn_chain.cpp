@@ -52,6 +52,8 @@ bool turn_chain::record_send() noexcept {
 
 void turn_chain::record_pause() noexcept { last_send_time = {}; }
 
+bool turn_chain::is_running(const runnable& turn) noexcept { return current_chain.running == &turn; }
+
 bool turn_chain::is_on_sender_thread(const void* pool) noexcept {
   return current_chain.pool == pool && current_chain.is_on_sender;
 }

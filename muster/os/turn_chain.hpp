@@ -34,6 +34,7 @@ class turn_chain {
   [[nodiscard]] static bool record_send() noexcept;
   /// Records that this thread has run out of work. That counts as a pause, however short it is.
   static void record_pause() noexcept;
+  [[nodiscard]] static bool is_running(const runnable& turn) noexcept;
   /// True if this thread is running a turn of `pool` as a `thread_kind::sender`.
   [[nodiscard]] static bool is_on_sender_thread(const void* pool) noexcept;
   /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.

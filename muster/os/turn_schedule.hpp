@@ -66,6 +66,8 @@ class turn_schedule {
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
+  /// These turns have run in the shared slot of another one.
+  void count_followers(std::uint64_t count) noexcept { shared_.started += count; }
   void finish_turn(slot turn_slot) noexcept;
   /// Frees the shared slot of a running turn. When that turn ends, pass `slot::lent` to `finish_turn`.
   void lend() noexcept;
@@ -104,8 +106,9 @@ class turn_schedule {
   [[nodiscard]] bool lacks_slots() const noexcept {
     return shared_.waiting.size() > shared_.waiting_with_slot() && lent_slots_ < lent_max;
   }
-  [[nodiscard]] bool is_idle() const noexcept {
-    return system_.empty() && shared_.waiting.empty() && blocking_.waiting.empty() && running_ == 0;
+  [[nodiscard]] bool is_idle() const noexcept { return !has_waiting_turns() && running_ == 0; }
+  [[nodiscard]] bool has_waiting_turns() const noexcept {
+    return !system_.empty() || !shared_.waiting.empty() || !blocking_.waiting.empty();
   }
 
  private:

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/actor/kernel/block_cache.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/turn_chain.hpp"
 
@@ -34,6 +35,8 @@ constexpr std::size_t checked_threads_max = 32;
 /// The length of a nap, to which Linux adds a slack of 50 microseconds. If an actor sends a message amid rapid turns
 /// and then blocks, the receiver waits this long.
 constexpr duration nap_length{std::chrono::microseconds{50}};
+/// After this many followers, their thread reads the sockets and reports its pace.
+constexpr std::uint64_t followers_max = 31;
 
 /// Takes the schedule's lock. Its holder keeps it far shorter than a thread needs to sleep and wake up, so try a few
 /// times first.
@@ -59,6 +62,11 @@ bool is_thread_blocked(pid_t thread) {
 }
 
 }  // namespace
+
+inline turn_threads::worker*& turn_threads::this_worker() noexcept {
+  thread_local worker* current{nullptr};
+  return current;
+}
 
 turn_threads::turn_threads(options settings, const void* pool, std::function<void()> wake_monitor)
     : pool_{pool},
@@ -89,11 +97,35 @@ void turn_threads::drain() {
 }
 
 void turn_threads::execute(runnable& turn, urgency turn_urgency) {
+  worker* const self = this_worker();
+  const bool may_follow = self != nullptr && self->keeps_followers_of == this && turn.turns() == turn_kind::plain &&
+                          allows_followers_ && self->follower == nullptr && !turn_chain::is_running(turn);
+  if (may_follow) {
+    // The lookout writes `allows_followers_` before it reads the followers. So one of us sees the other's write.
+    self->follower = &turn;
+    if (allows_followers_ || self->follower.exchange(nullptr) == nullptr) return;
+  }
+  enqueue(turn, turn_urgency);
+}
+
+void turn_threads::queue_follower(worker& keeper) {
+  if (keeper.follower == nullptr) return;
+  if (runnable* const follower = keeper.follower.exchange(nullptr)) schedule_.push(*follower);
+}
+
+void turn_threads::update_allows_followers() {
+  const bool allows = (is_napping_ || waking_ != 0) && !schedule_.has_waiting_turns();
+  if (allows != allows_followers_) allows_followers_ = allows;
+}
+
+void turn_threads::enqueue(runnable& turn, urgency turn_urgency) {
   wake_up wake;
   {
     std::unique_lock lock{mutex_, std::defer_lock};
     lock_eagerly(lock);
+    if (this_worker() != nullptr && this_worker()->keeps_followers_of == this) queue_follower(*this_worker());
     schedule_.push(turn);
+    update_allows_followers();
     if (is_napping_ && (turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
       return wake_monitor_if_needed();
     }
@@ -153,7 +185,9 @@ void turn_threads::wake_monitor_if_needed() {
 void turn_threads::work() noexcept {
   std::optional<actor_kernel::turn_watch::watched_thread> watched;
   if (watch_ != nullptr) watched.emplace(*watch_);
+  actor_kernel::block_cache blocks;
   worker self;
+  this_worker() = &self;
   self.thread = gettid();
   runnable* successor = nullptr;
   int chain_length = 0;
@@ -172,13 +206,7 @@ void turn_threads::work() noexcept {
     ++self.turn_count;
     const auto blocking_since = self.current_slot == slot::blocking ? std::optional{now()} : std::nullopt;
     if (blocking_since) blocking_pace_.handle_started(*blocking_since);
-    const wake_up wake = on_schedule_changed();
-    const auto kind =
-        self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
-    lock.unlock();
-    wake();
-    successor = turn_chain::run(pool_, *turn, kind, chain_length);
-    lock_eagerly(lock);
+    successor = run(self, *turn, chain_length, lock);
     if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
     // A pool without an idle thread must read too, or its node would miss probes.
     if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
@@ -192,9 +220,33 @@ void turn_threads::work() noexcept {
       became_idle_.notify_all();
     }
   }
+  this_worker() = nullptr;
   std::erase(workers_, &self);
   schedule_.remove_thread();
   if (is_stopping_ && poller_) poller_->interrupt();  // the next thread may have to exit too
+}
+
+runnable* turn_threads::run(worker& self, runnable& first, int& chain_length, std::unique_lock<std::mutex>& lock) {
+  const wake_up wake = on_schedule_changed();
+  update_allows_followers();
+  const auto kind =
+      self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
+  self.keeps_followers_of = self.current_slot == slot::shared ? this : nullptr;
+  lock.unlock();
+  wake();
+  runnable* successor = turn_chain::run(pool_, first, kind, chain_length);
+  std::uint64_t count = 0;
+  for (; successor == nullptr && count < followers_max && self.follower != nullptr; ++count) {
+    chain_length = 0;
+    if (runnable* const next = self.follower.exchange(nullptr)) {
+      successor = turn_chain::run(pool_, *next, kind, chain_length);
+    }
+  }
+  lock_eagerly(lock);
+  self.keeps_followers_of = nullptr;
+  schedule_.count_followers(count);
+  queue_follower(self);
+  return successor;
 }
 
 bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
@@ -208,7 +260,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   }
   const auto timeout = schedule_.has_spare_threads() ? std::optional{idle_timeout_} : std::nullopt;
   if (poller_) return poll(lock, spin_, timeout) || !schedule_.has_spare_threads();
-  return park(self, lock, timeout) || !schedule_.has_spare_threads();
+  return park(self, lock, timeout) || !schedule_.has_spare_threads() || schedule_.startable() != 0;
 }
 
 bool turn_threads::should_nap() {
@@ -224,6 +276,10 @@ bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::o
   self.parker.spin(spin_);
   self.parker.sleep(timeout);
   lock.lock();
+  // This thread may have been the lookout.
+  allows_followers_ = false;
+  for (worker* const other : workers_) queue_follower(*other);
+  wake_monitor_if_needed();
   if (self.parker.is_released()) {
     --waking_;
     return true;

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -34,6 +35,10 @@ namespace muster::os {
 /// While turns are rapid (see `turn_pace`), one idle thread *naps*: it sleeps only for a moment, and then looks for
 /// work by itself. Meanwhile no thread is woken for a single user turn, which a busy thread will most likely take
 /// first.
+///
+/// A thread that naps or is waking up is a *lookout*. While there is one and no turn waits, a turn may keep one turn
+/// that it schedules as its *follower*, which runs next in the same slot and needs no lock. If the first turn lasts,
+/// the lookout takes the follower away, so that waits no longer than in the queue.
 ///
 /// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
 /// looks for turns that take too long, so `execute` never spends time on either.
@@ -80,6 +85,8 @@ class turn_threads {
     std::uint64_t turn_count{0};
     std::uint64_t turns_at_last_check{0};
     bool lent_while_computing{false};  // the current turn lent its slot although this thread was not blocked
+    const turn_threads* keeps_followers_of{nullptr};  // set during a turn in a shared slot
+    std::atomic<runnable*> follower{nullptr};
     worker* next_idle{nullptr};
     thread_parker parker{};
   };
@@ -92,7 +99,14 @@ class turn_threads {
     void operator()() const noexcept;
   };
 
+  /// Null on a thread of no pool.
+  [[nodiscard]] static worker*& this_worker() noexcept;
   void work() noexcept;
+  void enqueue(runnable& turn, urgency turn_urgency);
+  /// Runs the turn and its followers without the lock. Returns the result of the last `turn_chain::run`.
+  [[nodiscard]] runnable* run(worker& self, runnable& first, int& chain_length, std::unique_lock<std::mutex>& lock);
+  void queue_follower(worker& keeper);
+  void update_allows_followers();
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
   [[nodiscard]] bool should_nap();
@@ -115,6 +129,8 @@ class turn_threads {
   const duration spin_;
   const duration idle_timeout_;
   const std::function<void()> wake_monitor_;
+
+  std::atomic<bool> allows_followers_{false};  // written under the lock
 
   std::mutex mutex_;
   // Guarded by `mutex_`.

@@ -1,6 +1,7 @@
 #include "muster/placement/dispatcher.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
@@ -10,16 +11,6 @@ namespace {
 
 using actor_kernel::tell_outcome;
 using tenure = local_actors::tenure;
-
-/// A message up to this size is encoded with one allocation.
-constexpr std::size_t small_message_bytes = 128;
-
-bytes bytes_of(erased_message& item) {
-  byte_writer into;
-  into.reserve(small_message_bytes);
-  item.write(into);
-  return std::move(into).take();
-}
 
 std::uint8_t depth_of(const erased_message& item) noexcept { return item.request ? item.request->depth : 0; }
 
@@ -74,7 +65,28 @@ std::size_t dispatcher::actor_count() const {
 }
 
 std::size_t dispatcher::waiting_count() const {
-  return state_.with([](const state& locked) { return locked.waiting_count; });
+  return state_.with([](const state& locked) { return locked.waiting_count + locked.backlog_count; });
+}
+
+std::vector<std::uint64_t> dispatcher::asks_at(const actor_node& host) const {
+  const auto asks = setup_.kernel->find_asks([prefix = setup_.path + '/'](const actor_kernel::pending_ask& ask) {
+    return ask.target() != nullptr && !ask.target()->is_remote() && ask.target()->stands_for_key() &&
+           ask.target()->path().starts_with(prefix);
+  });
+  std::vector<std::uint64_t> numbers;
+  state_.with([&](const state& locked) {
+    std::set<const actor_kernel::request_record*> unsent;
+    for (const auto& [key, queue] : locked.waiting) {
+      for (const waiting_message& entry : queue) unsent.insert(entry.item->request.get());
+    }
+    for (const auto& ask : asks) {
+      const auto& to = static_cast<const key_endpoint&>(*ask->target());
+      const auto kept_by = locked.table.keeper_of(to.hashed_key());
+      const actor_node* const node = kept_by ? kept_by->node : locked.table.remote_owner(to.slot());
+      if (node != nullptr && *node == host && !unsent.contains(&ask->record())) numbers.push_back(ask->record().ask);
+    }
+  });
+  return numbers;
 }
 
 bool dispatcher::has_room(const key_endpoint& to) const {
@@ -101,7 +113,7 @@ cluster::tenant_figures dispatcher::figures() const {
     return cluster::tenant_figures{.kind = setup_.kind == layout::singleton ? "singleton" : "entities",
                                    .name = setup_.name,
                                    .actors = locked.actors ? locked.actors->size() : 0,
-                                   .waiting_messages = locked.waiting_count,
+                                   .waiting_messages = locked.waiting_count + locked.backlog_count,
                                    .slots_gained = locked.slots_gained,
                                    .slots_lost = locked.slots_lost,
                                    .destroyed_coroutines = locked.actors ? locked.actors->lost_coroutines() : 0};
@@ -119,7 +131,7 @@ std::optional<tell_outcome> dispatcher::try_deliver(const key_endpoint& to, acto
 bool dispatcher::try_send_away(std::string_view key, erased_message& item) {
   const key_hash hash = hash_of(setup_.kind, key);
   if (!is_valid(key) || may_be_local_.at(slot_of(hash)).load(std::memory_order_relaxed)) return false;
-  const bytes encoded = bytes_of(item);
+  const bytes encoded = item.to_bytes();
   return state_.with([&](state& locked) {
     if (locked.is_closed || locked.table.local()[slot_of(hash)] || locked.waiting.contains(key)) return false;
     const actor_node* const owner = locked.table.keeper_of(hash) ? nullptr : locked.table.remote_owner(slot_of(hash));
@@ -137,7 +149,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
     });
     if (outcome) return *outcome;
   }
-  bytes encoded = bytes_of(*item);
+  bytes encoded = item->to_bytes();
   message_queue finished;
   const auto outcome = state_.with([&](state& locked) { return send_or_queue(locked, to, item, encoded, finished); });
   reject_refused(finished);
@@ -149,12 +161,16 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
   if (locked.is_closed || (item->request && locked.is_hopeless(to))) return tell_outcome::stopped;
   const auto host = locked.table.keeper_of(to.hashed_key());
   const bool is_local = locked.table.local()[to.slot()];
+  if (host && host->node != nullptr && item->sender() != nullptr && *item->sender() == *host->node) {
+    add_to_backlog(locked, to, std::move(item), std::move(encoded));
+    return tell_outcome::accepted;
+  }
   // Unless its slot is open here again, another node sends to a kept key only what the key's actor needs.
   const bool is_needed_here =
       host && host->node == nullptr && !is_local && item->is_forwarded() && locked.table.is_leaving(to.hashed_key());
   if (!locked.waiting.contains(to.key())) {
     if (const auto outcome =
-            is_needed_here ? deliver(locked, to, item, tenure::leaves) : try_send(locked, to, item, encoded)) {
+            is_needed_here ? deliver_to_leaving(locked, to, item, encoded) : try_send(locked, to, item, encoded)) {
       return *outcome;
     }
   }
@@ -165,6 +181,7 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
     return tell_outcome::full;
   }
   if (may_expire(*item)) item->request->mark_waiting();
+  item->grant_credit();
   ++locked.waiting_count;
   locked.waiting_bytes += encoded.size();
   const instant deadline =
@@ -187,8 +204,9 @@ bool dispatcher::can_wait(const state& locked, std::string_view key, std::size_t
   // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for `key` count
   // twice in this check, so that one stuck entity can use only half of the limit.
   const auto key_queue = locked.waiting.find(key);
-  const std::size_t waiting_for_key =
-      setup_.kind == layout::entities && key_queue != locked.waiting.end() ? key_queue->second.size() : 0;
+  const std::size_t waiting_for_key = setup_.kind == layout::entities && key_queue != locked.waiting.end()
+                                          ? std::min(key_queue->second.size(), locked.waiting_count)
+                                          : 0;
   return locked.waiting_count + waiting_for_key < setup_.options.waiting_max &&
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
@@ -208,8 +226,6 @@ dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& no
   locked.recipient.node = node;
   locked.recipient.path.assign(setup_.path).append(1, '/').append(key);
   locked.recipient.incarnation = any_incarnation;
-  // A guest must not flood the owner. It slows down while its messages wait here.
-  if (item.is_from_guest() && !cluster_route->has_room(locked.recipient)) return std::nullopt;
   // A request that its caller has withdrawn expires at the next flush.
   if (item.request && !item.request->try_take()) return std::nullopt;
   const auto outcome = cluster_route->tell(locked.recipient, encoded_message{item, encoded});
@@ -228,14 +244,21 @@ dispatcher::attempt dispatcher::try_send(state& locked, const key_endpoint& to, 
   if (locked.table.keeper_of(to.hashed_key())) return std::nullopt;
   if (locked.table.local()[to.slot()]) return deliver(locked, to, item, tenure::stays);
   const actor_node* const owner = locked.table.remote_owner(to.slot());
-  return owner != nullptr ? send_to_node(locked, *owner, to.key(), *item, encoded) : std::nullopt;
+  if (owner == nullptr) return std::nullopt;
+  // The question starts a pace, which gives a message that has waited credit for a bounded mailbox. And a guest, which
+  // must not flood the owner, slows down while its messages wait here.
+  if (item->is_from_guest() || (item->has_credit() && setup_.options.actors.mailbox.capacity != 0)) {
+    const auto cluster_route = setup_.kernel->route();
+    if (cluster_route && !cluster_route->has_room({*owner, to.path(), any_incarnation})) return std::nullopt;
+  }
+  return send_to_node(locked, *owner, to.key(), *item, encoded);
 }
 
 void dispatcher::finish(state& locked, message_queue& queue, message_queue::iterator done, tell_outcome outcome,
                         message_queue& finished) {
   if (outcome != tell_outcome::accepted && !done->failure) done->failure = actor_kernel::reason_of(outcome);
-  --locked.waiting_count;
-  locked.waiting_bytes -= done->encoded.size();
+  --(done->is_of_backlog ? locked.backlog_count : locked.waiting_count);
+  if (!done->is_of_backlog) locked.waiting_bytes -= done->encoded.size();
   finished.splice(finished.end(), queue, done);
 }
 
@@ -248,7 +271,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
       first.failure = dead_letter_reason::expired;
     } else {
       outcome = first.was_local && locked.table.is_leaving(first.to->hashed_key())
-                    ? deliver(locked, *first.to, first.item, tenure::leaves)
+                    ? deliver_to_leaving(locked, *first.to, first.item, first.encoded)
                     : try_send(locked, *first.to, first.item, first.encoded);
       if (!outcome && !locked.is_closed && now < first.deadline) break;
     }
@@ -287,7 +310,7 @@ void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& 
     const attempt outcome = entry->failure ? tell_outcome::unreachable
                             : host.node != nullptr
                                 ? send_to_node(locked, *host.node, entry->to->key(), *entry->item, entry->encoded)
-                                : deliver(locked, *entry->to, entry->item, tenure::leaves);
+                                : deliver_to_leaving(locked, *entry->to, entry->item, entry->encoded);
     if (!outcome) return;
     finish(locked, queue, entry, *outcome, finished);
   }
@@ -305,6 +328,7 @@ void dispatcher::flush() {
   state_.with([&](state& locked) {
     for (auto& [key, queue] : locked.waiting) flush_queue(locked, queue, finished);
     std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
+    send_backlogs(locked, finished);
   });
   reject_refused(finished);
 }
@@ -314,8 +338,9 @@ void dispatcher::close() {
   (void)vacate(~slot_set{});
   // Destroy `actors` outside the lock. It holds the constructor arguments for the user's actor class, and destroying
   // those runs user code.
-  const auto actors = state_.with([](state& locked) {
+  const auto actors = state_.with([&](state& locked) {
     locked.is_closed = true;
+    settle_backlogs(locked);
     return std::move(locked.actors);
   });
   flush();
@@ -342,7 +367,9 @@ void dispatcher::set_routes(routes current) {
     const slot_set lost = locked.table.local() & ~current.local;
     locked.slots_gained += gained.count();
     locked.slots_lost += lost.count();
+    if (locked.actors) locked.actors->set_has_successor(current.has_successor);
     locked.table.update(std::move(current));
+    settle_backlogs(locked);
     if ((gained | lost).none()) return;
     for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
       may_be_local_.at(slot).store(locked.table.local()[slot], std::memory_order_relaxed);
@@ -357,11 +384,14 @@ void dispatcher::set_refusal(refusal wanted) {
 slot_set dispatcher::vacate(const slot_set& slots) {
   slot_set vacated;
   if (slots.none()) return vacated;
+  std::vector<kept_key> unsent;
+  state_.with([&](const state& locked) { list_backlogs(locked, slots, unsent); });
+  const slot_set with_backlogs = slots_of(unsent);
   // Release the lock after each slot (a group of keys), so that senders can run in between.
   for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
     if (!slots[slot]) continue;
     state_.with([&](state& locked) {
-      vacated[slot] = !locked.actors || locked.actors->stop_all(slot);
+      vacated[slot] = !locked.actors || (locked.actors->stop_all(slot) && !with_backlogs[slot]);
       if (vacated[slot]) locked.table.handle_vacated(slot);
     });
   }
@@ -379,12 +409,23 @@ kept_keys dispatcher::review_kept(const slot_set& stopping, std::size_t count_ma
     for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
       if (listed[slot]) locked.actors->list_leaving(slot, keys);
     }
+    std::vector<kept_key> unsent;
+    list_backlogs(locked, listed, keys);
+    list_backlogs(locked, stopping, unsent);
+    std::array<std::size_t, slots_max> unsent_counts{};
+    for (const kept_key& key : unsent) ++unsent_counts.at(slot_of(key.hash));
+    slot_set added;
+    std::size_t count = keys.size();
     for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
-      if (stopping[slot] && keys.size() + locked.actors->size_of(slot) <= count_max) {
-        locked.actors->list_leaving(slot, keys);
-      }
+      const std::size_t key_count = locked.actors->size_of(slot) + unsent_counts.at(slot);
+      if (!stopping[slot] || count + key_count > count_max) continue;
+      count += key_count;
+      added.set(slot);
+      locked.actors->list_leaving(slot, keys);
     }
+    list_backlogs(locked, added, keys);
     locked.table.set_own_kept(sorted(std::move(keys)), stopping);
+    settle_backlogs(locked);
     return locked.table.own_kept();
   });
 }
@@ -406,10 +447,6 @@ any_ref dispatcher::start_singleton() {
   return actor_kernel::refs::any(state_.with([](state& locked) {
     return locked.actors->has_lease() ? locked.actors->start(/*slot=*/0, singleton_key) : nullptr;
   }));
-}
-
-bool dispatcher::handle_ended(const actor_ended& notice) {
-  return state_.with([&](state& locked) { return locked.actors->handle_ended(notice); });
 }
 
 void dispatcher::stop_idle() {

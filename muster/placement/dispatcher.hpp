@@ -30,7 +30,9 @@ namespace muster::placement {
 /// which slots are local and which nodes own the others.
 ///
 /// The messages for a `kept_key` wait too, except for the asks that its actor needs. Such an ask takes the earlier
-/// messages of its sender along, and passes those of all others.
+/// messages of its sender along, and passes those of all others. The messages that the actor has left are its
+/// *backlog*. That goes to the next owner while the key is kept, and comes before all messages that have waited
+/// (backlogs.cpp).
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
@@ -63,6 +65,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
+  /// This node's open asks whose requests have gone to the actors on `host`.
+  [[nodiscard]] std::vector<std::uint64_t> asks_at(const actor_node& host) const;
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
   /// The actor of this node whose mailbox takes the key's messages now, or null.
   [[nodiscard]] actor_kernel::endpoint_ptr local_actor(const key_endpoint& to) const;
@@ -104,9 +108,14 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::uint64_t sender{0};                      ///< an actor, or `other_nodes`; 0 for all threads
     bool was_local{false};                        ///< it was meant for this node's actor when it was queued
     std::optional<dead_letter_reason> failure{};  ///< set if it has left the queue without being sent
+    bool is_of_backlog{false};                    ///< no limit counts it, because a mailbox has accepted it
   };
   using message_queue = std::list<waiting_message>;
 
+  struct backlog {
+    boost::intrusive_ptr<key_endpoint> to;
+    message_queue messages{};
+  };
   static constexpr std::uint64_t other_nodes = UINT64_MAX;
 
   using keeper = route_table::keeper;
@@ -116,6 +125,9 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     actor_address recipient;               ///< of the latest message to another node; reusing it saves allocations
     std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
     std::map<std::string, message_queue, std::less<>> waiting;
+    /// Those that this node sends or receives. An empty one says that the key's actor must not start here again.
+    std::map<std::string, backlog, std::less<>> backlogs;
+    std::size_t backlog_count{0};  ///< of messages, also of those that are in `waiting` by now
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};
     std::uint64_t slots_gained{0};
@@ -139,6 +151,9 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   using attempt = std::optional<actor_kernel::tell_outcome>;
   [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                        local_actors::tenure stay);
+  /// For a message that is meant for the actor that leaves. It follows the backlog, if the actor has left one.
+  [[nodiscard]] static attempt deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
+                                                  const bytes& encoded);
   [[nodiscard]] attempt send_to_node(state& locked, const actor_node& node, std::string_view key, erased_message& item,
                                      byte_view encoded) const;
   [[nodiscard]] attempt try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
@@ -151,6 +166,15 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] static bool is_needed(const keeper& host, const waiting_message& entry) noexcept;
   static void finish(state& locked, message_queue& queue, message_queue::iterator done,
                      actor_kernel::tell_outcome outcome, message_queue& finished);
+
+  // In backlogs.cpp.
+  static void add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded);
+  void send_backlogs(state& locked, message_queue& finished) const;
+  /// Moves each backlog that goes no further to the front of its key's waiting messages.
+  void settle_backlogs(state& locked) const;
+  /// Adds the keys with messages that this node has yet to send.
+  static void list_backlogs(const state& locked, const slot_set& slots, std::vector<kept_key>& keys);
+
   /// Call it without the lock.
   void reject_refused(const message_queue& finished) const;
 

@@ -176,7 +176,7 @@ TEST_F(an_entity, does_not_deadlock_when_moving_encoding_or_destroying_a_message
     nodes_.run(seconds{1});
   }
   EXPECT_EQ(sinks_a.local_count(), 1U);
-  EXPECT_EQ(dead_letters_of("A"), 4U);
+  EXPECT_EQ(dead_letters_of("A"), 3U);
   hooked_message::hook = nullptr;
 }
 

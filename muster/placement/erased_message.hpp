@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "muster/actor/actor.hpp"
+#include "muster/actor/undecoded_message.hpp"
+#include "muster/cluster/node_names.hpp"
 #include "muster/message/remote_actor.hpp"
 #include "muster/message/sendable.hpp"
 
@@ -24,9 +26,19 @@ class erased_message : public actor_kernel::envelope {
   /// Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
+  /// The node from which it has come, or null.
+  [[nodiscard]] virtual const actor_node* sender() const noexcept { return nullptr; }
+  [[nodiscard]] bool is_from_guest() const noexcept {
+    return sender() != nullptr && cluster::is_guest_name(sender()->name);
+  }
   /// True if it has come from another member, which has routed it. A guest's messages count as this node's own.
-  [[nodiscard]] virtual bool is_forwarded() const noexcept { return false; }
-  [[nodiscard]] virtual bool is_from_guest() const noexcept { return false; }
+  [[nodiscard]] bool is_forwarded() const noexcept { return sender() != nullptr && !is_from_guest(); }
+  /// Runs the user's codec.
+  [[nodiscard]] bytes to_bytes();
+
+  /// A message that has waited for a move was accepted long ago, so a full mailbox takes it too.
+  void grant_credit() noexcept { has_credit_ = true; }
+  [[nodiscard]] bool has_credit() const noexcept final { return has_credit_; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
   /// function is not a constructor argument, because the message's sender does not know the actor's type.
   void set_deliver_function(deliver_function function) noexcept { deliver_function_ = function; }
@@ -34,8 +46,28 @@ class erased_message : public actor_kernel::envelope {
 
  private:
   deliver_function deliver_function_{nullptr};
+  bool has_credit_{false};
 };
 using erased_message_ptr = std::unique_ptr<erased_message>;
+
+/// A message from another node. It is routed as bytes, and decoded only in the turn of the key's actor.
+class routed_bytes final : public erased_message {
+ public:
+  routed_bytes(std::unique_ptr<actor_kernel::undecoded_message> arrived,
+               const actor_kernel::message_type& decoded_type);
+
+  [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &type_; }
+  [[nodiscard]] const actor_node* sender() const noexcept override { return &message_->sender(); }
+  void write(byte_writer& into) override { into.raw(message_->content()); }
+  void handle_sent() noexcept override { message_->handle_passed_on(); }
+  void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message_, to); }
+  void handle_discarded(const actor_kernel::cell& receiver) override { message_->handle_discarded(receiver); }
+  [[nodiscard]] std::unique_ptr<actor_kernel::undecoded_message> take() noexcept { return std::move(message_); }
+
+ private:
+  std::unique_ptr<actor_kernel::undecoded_message> message_;
+  const actor_kernel::message_type& type_;
+};
 
 template <typename T>
 class typed_message final : public erased_message {
@@ -44,6 +76,7 @@ class typed_message final : public erased_message {
 
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &actor_kernel::type_of<T>; }
   void write(byte_writer& into) override {
+    refs_.clear();  // it may have waited as bytes before
     const message::unsent_refs_scope scope{refs_};
     message::content_codec<T>::write(content_, into);
   }

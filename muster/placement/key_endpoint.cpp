@@ -18,21 +18,6 @@ std::string path_of_key(std::string_view parent, std::string_view key) {
   return path;
 }
 
-/// A message from another node. It is routed as bytes, and decoded only in the turn of the key's actor.
-struct routed_bytes final : erased_message {
-  [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return decoded_type; }
-  [[nodiscard]] bool has_credit() const noexcept override { return message->has_credit(); }
-  [[nodiscard]] bool is_forwarded() const noexcept override { return !is_from_guest(); }
-  [[nodiscard]] bool is_from_guest() const noexcept override { return message->is_from_guest(); }
-  void write(byte_writer& into) override { into.raw(message->content()); }
-  void handle_sent() noexcept override { message->handle_passed_on(); }
-  void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message, to); }
-  void handle_discarded(const actor_kernel::cell& receiver) override { message->handle_discarded(receiver); }
-
-  const actor_kernel::message_type* decoded_type{nullptr};
-  std::unique_ptr<actor_kernel::undecoded_message> message;
-};
-
 }  // namespace
 
 key_endpoint::key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key)
@@ -59,15 +44,9 @@ tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecod
     (void)message.release();
     return *outcome;
   }
-  auto routed = std::make_unique<routed_bytes>();
-  routed->decoded_type = type;
-  routed->request = message->request;
-  routed->trace = message->trace;
-  routed->is_encoded = true;
-  routed->message = std::move(message);
-  erased_message_ptr item = std::move(routed);
+  erased_message_ptr item = std::make_unique<routed_bytes>(std::move(message), *type);
   const auto outcome = send(item, on_refusal::report);
-  if (outcome != tell_outcome::accepted) message = std::move(static_cast<routed_bytes&>(*item).message);
+  if (outcome != tell_outcome::accepted) message = static_cast<routed_bytes&>(*item).take();
   return outcome;
 }
 

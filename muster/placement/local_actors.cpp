@@ -1,21 +1,25 @@
 #include "muster/placement/local_actors.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
 
 namespace muster::placement {
 
-void local_actors::entry::leave() {
-  if (!std::exchange(is_leaving, true)) actor->wind_down();
-}
+namespace {
+
+/// Most actors empty their mailboxes within this time, which is quicker than handing the messages over.
+constexpr duration backlog_time = std::chrono::milliseconds{10};
+
+}  // namespace
 
 local_actors::local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region)
     : setup_{setup},
       factory_{std::move(factory)},
       region_{std::move(region)},
       by_slot_(slot_count(setup.kind)),
-      handover_deadlines_(by_slot_.size()) {}
+      leaving_since_(by_slot_.size()) {}
 
 bool local_actors::has_lease() const { return lease_ && !lease_->has_expired(setup_.kernel->executor()); }
 
@@ -49,7 +53,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   }
   found->second.idle_sweeps = 0;
   const auto outcome = found->second.actor->offer(item);
-  if (stay == tenure::leaves) found->second.leave();
+  if (stay == tenure::leaves) found->second.rules.advance(*found->second.actor, leaving_stage(to.slot()));
   // The actor may have stopped since the check above. Then the message is for its successor.
   return outcome == actor_kernel::tell_outcome::stopped ? std::nullopt : std::optional{outcome};
 }
@@ -65,15 +69,17 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   args->run_lease = lease_;
   args->history = history_;
   args->figures = setup_.figures;
-  args->renews = setup_.kind == layout::entities;
+  args->rules = std::make_unique<residence>(setup_.kind);
+  auto& rules = static_cast<residence&>(*args->rules);
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
   if (!actor_kernel::add_and_start(new_cell, /*parent=*/nullptr)) return nullptr;
   const std::string_view path = new_cell->path();
-  by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{new_cell});
+  by_slot_[slot].emplace(path.substr(path.size() - key.size()), entry{new_cell, rules});
   if (stay == tenure::stays) {
     all_leaving_.reset(slot);
-  } else if (const instant now = setup_.kernel->executor().now(); handover_deadlines_[slot] <= now) {
-    handover_deadlines_[slot] = actor_kernel::deadline_after(now, setup_.options.handover_timeout);
+  } else if (const instant now = setup_.kernel->executor().now();
+             now - leaving_since_[slot] >= setup_.options.handover_timeout) {
+    leaving_since_[slot] = now;
   }
   ++size_;
   return new_cell;
@@ -84,59 +90,79 @@ actor_kernel::endpoint_ptr local_actors::find(const key_endpoint& to) const {
   return found == by_slot_[to.slot()].end() ? nullptr : found->second.actor;
 }
 
-bool local_actors::handle_ended(const actor_ended& notice) {
+local_actors::remains local_actors::handle_ended(const actor_ended& notice) {
   auto& actors = by_slot_[slot_of(setup_.kind, notice.key)];
   const auto found = actors.find(notice.key);
   // An actor that could not start also sends `actor_ended`, but it has no entry here.
-  if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return false;
-  const bool has_failed_to_start = found->second.actor->has_failed_to_start();
-  lost_coroutines_ += found->second.actor->lost_coroutines();
+  if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return {};
+  remains out{found->second.actor->life().cycle().act == actor_kernel::last_act::failed_start,
+              found->second.rules.take_leftovers()};
+  lost_coroutines_ += found->second.rules.lost_coroutines();
   actors.erase(found);
   --size_;
-  return has_failed_to_start;
+  return out;
 }
 
 bool local_actors::stop_all(std::size_t slot) {
   if (!all_leaving_[slot]) {
-    for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.leave();
     all_leaving_.set(slot);
-    handover_deadlines_[slot] =
-        actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.handover_timeout);
+    leaving_since_[slot] = setup_.kernel->executor().now();
+    const residence::stage first = leaving_stage(slot);
+    for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.rules.advance(*actor_entry.actor, first);
   }
-  stop_overdue(slot);
+  advance_leaving(slot);
   return by_slot_[slot].empty();
 }
 
-void local_actors::stop_overdue(std::size_t slot) {
-  if (by_slot_[slot].empty() || setup_.kernel->executor().now() < handover_deadlines_[slot]) return;
+bool local_actors::has_time(std::size_t slot) const {
+  // Without a successor, an ask that came just before the deadline would be cut off.
+  return setup_.kernel->executor().now() - leaving_since_[slot] < setup_.options.handover_timeout / 5 * 4;
+}
+
+residence::stage local_actors::leaving_stage(std::size_t slot) const {
+  using enum residence::stage;
+  if (!has_successor_) return finishes;
+  if (!has_time(slot)) return closes;
+  return setup_.kernel->executor().now() - leaving_since_[slot] < backlog_time ? moves : hands_over;
+}
+
+void local_actors::advance_leaving(std::size_t slot) {
+  if (by_slot_[slot].empty()) return;
+  const instant now = setup_.kernel->executor().now();
+  const residence::stage due = leaving_stage(slot);
   for (auto& [key, actor_entry] : by_slot_[slot]) {
-    if (!actor_entry.is_leaving || std::exchange(actor_entry.is_overdue, true)) continue;
+    if (!actor_entry.is_leaving()) continue;
+    actor_entry.rules.advance(*actor_entry.actor, due);
+    // Each coroutine gets the whole time.
+    const instant since =
+        std::max(leaving_since_[slot], has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());
+    if (now - since < setup_.options.handover_timeout || std::exchange(actor_entry.is_overdue, true)) continue;
     actor_entry.is_stopping = true;
-    actor_entry.actor->stop_without_waiting();
+    actor_entry.actor->life().order_stop(actor_kernel::stop_order::without_waiting);
   }
 }
 
 void local_actors::list_leaving(std::size_t slot, std::vector<kept_key>& keys) {
-  stop_overdue(slot);
-  // An ask that came just before the deadline would be cut off.
-  const bool has_time =
-      handover_deadlines_[slot] - setup_.kernel->executor().now() > setup_.options.handover_timeout / 5;
+  advance_leaving(slot);
+  const bool may_serve = has_time(slot);
   for (const auto& [key, actor_entry] : by_slot_[slot]) {
-    if (!actor_entry.is_leaving) continue;
-    const bool serves = has_time && !actor_entry.is_stopping;
-    keys.push_back({hash_of(setup_.kind, key), serves ? actor_entry.actor->needed_depth() : std::uint8_t{0}});
+    if (!actor_entry.is_leaving()) continue;
+    const bool serves = may_serve && !actor_entry.is_stopping;
+    keys.push_back({hash_of(setup_.kind, key), serves ? actor_entry.rules.needed_depth() : std::uint8_t{0}});
   }
 }
 
 void local_actors::stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const {
   for (const auto& [key, actor_entry] : by_slot_[slot]) {
-    if (actor_entry.actor->may_have_coroutines()) actor_entry.actor->stop_when_stalled(times);
+    if (actor_entry.actor->instance().used_coroutines() != nullptr) actor_entry.actor->life().stop_when_stalled(times);
   }
 }
 
 void local_actors::stop_idle(std::size_t slot) {
   for (auto& [key, actor_entry] : by_slot_[slot]) {
-    if (actor_entry.is_stopping || actor_entry.is_leaving || ++actor_entry.idle_sweeps <= sweeps_per_timeout) continue;
+    if (actor_entry.is_stopping || actor_entry.is_leaving() || ++actor_entry.idle_sweeps <= sweeps_per_timeout) {
+      continue;
+    }
     actor_entry.is_stopping = true;
     actor_entry.actor->handle_stop(stop_when::drained);
   }

@@ -12,6 +12,7 @@
 #include "muster/actor/lease.hpp"
 #include "muster/placement/actor_factory.hpp"
 #include "muster/placement/kept_keys.hpp"
+#include "muster/placement/residence.hpp"
 #include "muster/placement/setup.hpp"
 
 namespace muster::placement {
@@ -29,6 +30,9 @@ class local_actors {
   /// Sets the lease (the time-limited right to run) for actors that start from now on. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
+  /// Whether another host would take the messages that an actor leaves.
+  void set_has_successor(bool has_successor) noexcept { has_successor_ = has_successor; }
+
   /// An actor *leaves* if its slot has closed. It finishes its work, and stops as soon as it has none.
   enum class tenure : std::uint8_t { stays, leaves };
 
@@ -42,38 +46,44 @@ class local_actors {
                                                                   tenure stay);
   /// Returns the new actor, or null if the key already has an actor or no actor can start now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key, tenure stay = tenure::stays);
-  /// Returns true if the actor has failed at its start.
-  bool handle_ended(const actor_ended& notice);
+  struct remains {
+    bool has_failed_to_start{false};
+    std::vector<leftover> leftovers{};
+  };
+  [[nodiscard]] remains handle_ended(const actor_ended& notice);
   /// The actor for `to.key()`, or null.
   [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
 
-  /// Makes the slot's actors leave. Returns true if all have already ended. Call it or `list_leaving` repeatedly: after
-  /// `handover_timeout` the actors no longer wait for their coroutines.
+  /// Makes the slot's actors leave. Returns true if all have already ended. Call it or `list_leaving` repeatedly: they
+  /// advance each actor's `residence`, and end the wait for its coroutines after `handover_timeout`.
   [[nodiscard]] bool stop_all(std::size_t slot);
   void list_leaving(std::size_t slot, std::vector<kept_key>& keys);
-  /// See `cell::stop_when_stalled`.
+  /// See `life_driver::stop_when_stalled`.
   void stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const;
   void stop_idle(std::size_t slot);
 
   [[nodiscard]] bool has_lease() const;
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::size_t size_of(std::size_t slot) const noexcept { return by_slot_[slot].size(); }
-  /// The sum of `cell::lost_coroutines` of the actors that have ended.
+  /// The sum of `residence::lost_coroutines` of the actors that have ended.
   [[nodiscard]] std::uint64_t lost_coroutines() const noexcept { return lost_coroutines_; }
 
  private:
   struct entry {
     boost::intrusive_ptr<actor_kernel::cell> actor;
+    residence& rules;             // `actor` owns them
     std::uint8_t idle_sweeps{0};  // the calls of `stop_idle` since the last message
     bool is_stopping{false};      // it takes no further message
-    bool is_leaving{false};
-    bool is_overdue{false};  // it has been leaving for `handover_timeout`
+    bool is_overdue{false};       // it has been leaving for `handover_timeout`
 
-    void leave();
+    [[nodiscard]] bool is_leaving() const noexcept { return rules.current() != residence::stage::stays; }
   };
 
   [[nodiscard]] bool is_too_late_to_start(const actor_kernel::envelope& item) const;
-  void stop_overdue(std::size_t slot);
+  [[nodiscard]] residence::stage leaving_stage(std::size_t slot) const;
+  /// Whether the actors still serve the asks that their coroutines need.
+  [[nodiscard]] bool has_time(std::size_t slot) const;
+  void advance_leaving(std::size_t slot);
 
   const region_setup& setup_;
   const actor_factory factory_;
@@ -82,7 +92,8 @@ class local_actors {
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
   slot_set all_leaving_;                                    // slots whose actors all leave
-  std::vector<instant> handover_deadlines_;                 // by slot; for the actors that leave
+  std::vector<instant> leaving_since_;                      // by slot
+  bool has_successor_{false};
   std::size_t size_{0};
   std::uint64_t lost_coroutines_{0};
 };

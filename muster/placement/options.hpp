@@ -25,8 +25,8 @@ struct placement_options {
   std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on those messages' encoded size
   /// A message that has waited this long becomes a dead letter.
   duration waiting_timeout{std::chrono::seconds{30}};
-  /// How long a node that leaves the cluster waits for its singleton or entities to handle their queued messages.
-  /// Also how long any move waits for their coroutines.
+  /// How long a move waits for each coroutine. Also how long the actors of a node that leaves may handle their queued
+  /// messages, if no other host takes those.
   duration handover_timeout{std::chrono::seconds{5}};
 
   /// An entity stops after this time without a message, or up to 25% later. Singletons have no idle timeout.

@@ -175,8 +175,8 @@ void ownership::advance_slots() {
 
 void ownership::announce() {
   const slot_set wholly_claimed = claiming_ | open_ | closing_ | stopping_;
-  announcement current{is_host(), members_hash_, wholly_claimed | kept_slots_, open_, yielded_ & ~wholly_claimed,
-                       kept_,     needs_actors_};
+  announcement current{is_host(), members_hash_, wholly_claimed | kept_slots_,    open_, yielded_ & ~wholly_claimed,
+                       kept_,     needs_actors_, /*takes_backlogs=*/was_admitted_};
   if (current == announced_ && std::max({claim_version_, close_version_, kept_version_}) <= version_) return;
   announced_ = std::move(current);
   ++version_;
@@ -220,6 +220,9 @@ ownership::effects ownership::poll_effects() {
   announce();
 
   effects out{.current = {.local = open_ | closing_}, .stopping = stopping_, .statuses = {}};
+  out.current.has_successor = has_other_hosts() && std::ranges::all_of(other_hosts_, [&](const actor_node& host) {
+                                return peers_.at(host).announced.takes_backlogs;
+                              });
   for (auto& [node, other] : peers_) {
     if (!other.announced.kept.empty()) out.current.kept.emplace_back(node, kept_for_routing(other));
     if (!other.is_reachable) continue;

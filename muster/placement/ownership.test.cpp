@@ -64,6 +64,17 @@ TEST(a_status, with_kept_keys_has_the_golden_bytes) {
   EXPECT_EQ(message::testing::decode_message<status>(content), sample);
 }
 
+TEST(a_status, of_a_host_that_takes_backlogs_has_the_golden_bytes) {
+  const status sample{five_nodes[0],
+                      /*version=*/2,
+                      /*confirmed=*/3,
+                      /*wants_answer=*/true,
+                      {.is_host = true, .members_hash = 4, .takes_backlogs = true}};
+  const bytes content = tests::golden("placement-3").at("status");
+  EXPECT_EQ(tests::as_hex(message::testing::encode_message(sample)), tests::as_hex(content));
+  EXPECT_EQ(message::testing::decode_message<status>(content), sample);
+}
+
 /// Node A wants to run the singleton, and needs node B to confirm that claim. B claims nothing itself.
 class a_claim : public ::testing::Test {
  protected:

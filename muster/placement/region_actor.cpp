@@ -57,6 +57,7 @@ void region_actor::receive(context& self, region_message input) {
 }
 
 void region_actor::handle(context& self, cluster::tenant_news& update) {
+  stranded_.handle_news(update, *dispatcher_);
   update_host_conditions(self, update);
   view_ = update.members->view;
   // `silenced` are the unreachable members whose actors this node may take over.
@@ -71,6 +72,7 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
   if (update.leave_guard && !is_leaving()) {
     departure_ = departure::awaits_successor;
     leave_guard_ = std::move(update.leave_guard);
+    handover_.backlogs_until = setup_.kernel->stop_times().settled_by;
     start_handover_timer(self);
     self.after(retry_interval, region_timer::successor_wait);
   }
@@ -78,14 +80,14 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
 }
 
 void region_actor::start_handover_timer(context& self) {
-  self.cancel(handover_timer_);
-  handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover_timeout);
+  self.cancel(handover_.timer);
+  handover_.timer = self.after(setup_.options.handover_timeout, region_timer::handover_timeout);
 }
 
 void region_actor::begin_settling(context& self) {
   if (departure_ != departure::awaits_successor) return;
   departure_ = departure::settles;
-  self.cancel(handover_timer_);
+  self.cancel(handover_.timer);
   auto& times = stop_times_.emplace(setup_.kernel->stop_times());
   // The handover needs time too.
   times.settled_by = actor_kernel::deadline_after(times.patient_until, times.stall_time);
@@ -200,6 +202,10 @@ void region_actor::handle(context& self, region_timer timer) {
       return;
     case region_timer::peers_wait: return begin_handover(self);
     case region_timer::handover_timeout:
+      if (self.now() < handover_.backlogs_until && core_.has_other_hosts() && core_.has_lingering_actors()) {
+        handover_.timer = self.after(retry_interval, region_timer::handover_timeout);
+        return;
+      }
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}
                      .with("name", setup_.name)

@@ -9,6 +9,7 @@
 #include "muster/placement/dispatcher.hpp"
 #include "muster/placement/ownership.hpp"
 #include "muster/placement/region.hpp"
+#include "muster/placement/stranded_asks.hpp"
 
 namespace muster::placement {
 
@@ -76,10 +77,16 @@ class region_actor final : public actor<region_message> {
   /// neither its own, nor that of other nodes that leave.
   enum class departure : std::uint8_t { none, awaits_successor, settles, serves_peers, hands_over };
   enum class review : std::uint8_t { none, scheduled, due };
+  /// When a node that leaves gives its handover up.
+  struct handover_limit {
+    timer_id timer;
+    instant backlogs_until{};  ///< it sends backlogs until then, even after `handover_timeout`
+  };
 
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_;
   ownership core_;
+  stranded_asks stranded_;
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   std::function<void(const any_ref&)> on_singleton_start_;
   std::function<void()> request_lease_;  // from the last `tenant_news`, if this node reaches enough members
@@ -101,7 +108,7 @@ class region_actor final : public actor<region_message> {
   std::size_t kept_count_max_{0};
   std::uint64_t reported_coroutines_{0};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held
-  timer_id handover_timer_;
+  handover_limit handover_;
   // Delays the start of the region's actors if this node sees no other node that may run them. A node that is cut off
   // may still be running them, until its lease expires (see `update_host_conditions`).
   // The optional is set while the node has `lease_` and reaches enough members, even after the timer has fired.

@@ -17,6 +17,7 @@ struct routes {
   slot_set local{};  ///< the slots whose messages are delivered on this node
   remote_slots remote{};
   std::vector<std::pair<actor_node, kept_keys>> kept{};  ///< by other nodes
+  bool has_successor{false};                             ///< there are other hosts, and all of them take backlogs
 };
 
 /// Says where the messages for a key go. Not thread-safe: the `dispatcher` uses it under a lock.
@@ -29,6 +30,7 @@ class route_table {
   };
 
   [[nodiscard]] const slot_set& local() const noexcept { return current_.local; }
+  [[nodiscard]] bool has_successor() const noexcept { return current_.has_successor; }
   [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
   [[nodiscard]] std::optional<keeper> keeper_of(key_hash hash) const;
   /// True if the key's slot has closed here, but no other node can start an actor for the key yet. Messages that were

@@ -53,10 +53,11 @@ void codec<placement::status>::write(const placement::status& value, message::wr
   into.u64(value.announced.members_hash);
   write_slots(value.announced.claimed, into);
   write_slots(value.announced.open, into);
-  if (value.announced.kept.empty() && !value.announced.needs_actors) return;
+  if (value.announced.kept.empty() && !value.announced.needs_actors && !value.announced.takes_backlogs) return;
   write_slots(value.announced.yielded, into);
   write_kept(value.announced.kept, into);
   into.boolean(value.announced.needs_actors);
+  if (value.announced.takes_backlogs) into.boolean(true);
 }
 
 placement::status codec<placement::status>::read(message::reader& from) {
@@ -74,6 +75,7 @@ placement::status codec<placement::status>::read(message::reader& from) {
   value.announced.yielded = read_slots(from);
   value.announced.kept = read_kept(from);
   value.announced.needs_actors = from.boolean();
+  value.announced.takes_backlogs = !from.at_end() && from.boolean();
   return value;
 }
 

@@ -22,7 +22,8 @@ struct announcement {
   /// neither member, and wait for the whole slots.
   slot_set yielded{};
   kept_keys kept{};
-  bool needs_actors{false};  ///< the node leaves, and its open work may still need these actors
+  bool needs_actors{false};    ///< the node leaves, and its open work may still need these actors
+  bool takes_backlogs{false};  ///< a host of 0.6.0 or later, which puts the messages from a key's keeper first
 
   friend bool operator==(const announcement&, const announcement&) = default;
 };

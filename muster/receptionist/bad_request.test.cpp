@@ -126,6 +126,28 @@ TEST_F(one_bad_request, does_not_make_the_next_request_fail_for_the_name_of_a_ch
   EXPECT_EQ(value_of(next), 1);
 }
 
+TEST_F(one_bad_request, does_not_fail_the_open_requests_that_use_a_named_child) {
+  const auto serve = [child = actor_ref<order>{}](auto& self, order wanted) mutable -> awaitable<int> {
+    if (!child) child = self.template spawn<order>("warehouse", [count = 0](order) mutable { return ++count; });
+    if (wanted.throws == order::fault::at_once) throw std::runtime_error{"no number"};
+    auto payment = self.sleep(wanted.length);
+    co_await payment;
+    auto shipping = self.ask(child, wanted);
+    co_await shipping;
+    co_return *shipping;
+  };
+  const auto shop = host_.offer(order_key, {.coroutines_max = 100}, serve);
+  auto open = ask(shop, {2s});
+  const std::size_t actor_count = env_.system.actor_count();
+  shop.tell({0s, order::fault::at_once});
+  auto next = ask(shop, {1ms});
+  env_.advance(1s);
+  EXPECT_EQ(value_of(next), 1);
+  env_.advance(2s);
+  EXPECT_EQ(value_of(open), 1) << "each copy has its own child";
+  EXPECT_EQ(env_.system.actor_count(), actor_count);
+}
+
 TEST_F(one_bad_request, ends_the_timers_and_children_of_the_old_copy_with_that_copy) {
   std::vector<actor_ref<int>> helpers;
   int ticks = 0;
@@ -140,9 +162,9 @@ TEST_F(one_bad_request, ends_the_timers_and_children_of_the_old_copy_with_that_c
   });
   (void)ask(shop, {2500ms});
   (void)ask(shop, {0s, order::fault::at_once});
-  EXPECT_TRUE(helpers.at(0).is_stopped() && !helpers.at(1).is_stopped());
+  EXPECT_FALSE(helpers.at(0).is_stopped() || helpers.at(1).is_stopped());
   env_.advance(10s);
-  EXPECT_TRUE(helpers.at(1).is_stopped());
+  EXPECT_TRUE(helpers.at(0).is_stopped() && helpers.at(1).is_stopped());
   EXPECT_EQ(ticks, 2);
 }
 

@@ -27,8 +27,8 @@ TEST_F(coroutines_in_a_cluster, a_node_that_leaves_gives_its_entities_the_handov
   entity.tell({4s});
   nodes_->advance(100ms);
   (*nodes_)["b"].system.begin_shutdown();
-  nodes_->advance(6s);
-  EXPECT_EQ(notes, (texts{"b starts", "b answers", "b ends"}));
+  nodes_->advance(9s);
+  EXPECT_EQ(notes, (texts{"b starts", "b answers", "b ends", "a starts", "a answers"}));
   EXPECT_TRUE(nodes_->ask("c", entity, job{}, 1s));
 }
 

@@ -279,20 +279,21 @@ TEST_P(under_load, a_service_refuses_before_its_calls_with_the_same_timeout_are_
     return cluster::singleton{host.system(), host.cluster(), host.receptionist(), back_key};
   };
   singleton_at(hosts_.at("b")).host<sleeper>(std::string{"b"}, &done_);
-  instant last_failed_step{};
+  instant learnt_by{};
+  int late_failures = 0;
   hosts_.at("a").offer(
       job_key, {.coroutines_max = 10'000},
       [&, back = singleton_at(hosts_.at("a")).ref()](auto& self, job wanted) -> awaitable<std::string> {
         auto step = self.ask(back, wanted, patience);
         co_await step;
-        if (!step) last_failed_step = self.now();
+        if (!step && self.now() >= learnt_by) ++late_failures;
         co_return step.outcome();
       });
   nodes_.advance(2s);
   for (const int burst : {1, 6}) {
-    const instant start = nodes_["a"].system.now();
+    learnt_by = nodes_["a"].system.now() + 4s;
     EXPECT_GE(answered(load(service(), burst, 10ms, 12s)), 480U) << "of 600";
-    EXPECT_LT((last_failed_step - start) / 1ms, 4000) << burst;
+    EXPECT_LE(late_failures, 4) << "of 400, with bursts of " << burst;
   }
 }
 

@@ -169,6 +169,7 @@ void bank::start(process& started) {
   host.offer(quote_key, {.coroutines_max = 100}, work);
 
   placement_options options{.members_min = run_.node_count / 2 + 1};
+  receipts_.host(started, options);
   if (defect_ == sabotage::hands_over_at_once) options.handover_timeout = 1ms;
   placement_options account_options = options;
   if (has_mutual_transfers_) account_options.actors.coroutines_max = 1000;

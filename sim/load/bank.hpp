@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/load/backlog.hpp"
 #include "sim/load/checker.hpp"
 #include "sim/load/run.hpp"
 
@@ -40,6 +41,7 @@ class bank final : public programs::workload {
   /// True if accounts interleave their requests, and two of them may transfer to each other at once.
   [[nodiscard]] bool has_mutual_transfers() const noexcept { return has_mutual_transfers_; }
   void ask(const programs::process& from, target to, std::uint64_t user);
+  [[nodiscard]] backlog& receipts() noexcept { return receipts_; }
 
   void start(programs::process& started) override;
   void act(programs::process&) override {}
@@ -58,6 +60,7 @@ class bank final : public programs::workload {
   const bool has_mutual_transfers_;
   std::vector<std::string> keys_;  // they share a few slots, as the keys of a large bank would
   std::map<const programs::process*, std::unique_ptr<branch>> branches_;
+  backlog receipts_{run_};
 };
 
 }  // namespace muster::sim::load

@@ -47,6 +47,7 @@ class director {
       be_calm();
     }
     wait(2 * bank::timeout);
+    move_backlogs();
     checker_.check_at_end();
     for (const auto& host : fleet_.current()) checker_.check_metrics_at_end(*host);
   }
@@ -76,6 +77,31 @@ class director {
     await_stable_members();
     // An account whose ask has died with the node is busy until that ask times out.
     if (is_killed) run_for(bank::step_timeout);
+  }
+
+  /// One node leaves and another joins, while the others keep sending to actors that are far behind.
+  void move_backlogs() {
+    backlog& receipts = bank_.receipts();
+    process& leaving = random_process();
+    const auto send = [&](int count) {
+      for (const auto& sender : fleet_.current()) {
+        if (&*sender != &leaving) receipts.send(*sender, count);
+      }
+    };
+    send(150);
+    wait(fault_length(run_.random, 2s));
+    fleet_.stop(leaving);
+    const std::uint64_t joins_at = run_.random.below(20);
+    for (std::uint64_t step = 0; step < 40; ++step) {
+      wait(fault_length(run_.random, 500ms));
+      send(1);
+      if (step >= joins_at) fleet_.repair();
+    }
+    for (int second = 0; second < 300 && !receipts.is_done(); ++second) {
+      fleet_.repair();
+      wait(1s);
+    }
+    if (!receipts.is_done()) run_.report_violation("messages of a backlog are lost");
   }
 
   void begin_fault() { run_.faults.emplace_back(run_.clock.now(), instant_never); }

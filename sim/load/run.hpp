@@ -21,7 +21,8 @@ enum class sabotage : std::uint8_t {
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
 /// Simulates three or four nodes that run the `bank`. Waves of requests use about half of its capacity. In each episode
-/// a peak overloads one part of it, or a node leaves or dies and another joins, or both happen at once.
+/// a peak overloads one part of it, or a node leaves or dies and another joins, or both happen at once. At the end,
+/// actors move with a long `backlog`.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::load

@@ -1,8 +1,10 @@
 # Builds the programs of earlier releases, for the upgrade tests. ./dev sources this file.
 
+latest_release=29b88128b12419959cfe3d02652dd4c0ff2e5e7b # 0.5.0
+
 # Sets a variable to the path of each released program, unless the variable is already set.
 need_released_programs() {
-  need_released MUSTER_RELEASED 29b88128b12419959cfe3d02652dd4c0ff2e5e7b # 0.5.0, the latest
+  need_released MUSTER_RELEASED "$latest_release"
   need_released MUSTER_RELEASED_0_4 425a622b23d6c96bcc3601ae703f208665b3aae9
   need_released MUSTER_RELEASED_0_3 cec069195ec0e95dfb5959ff7aec473a28f9015f
   need_released MUSTER_RELEASED_0_2 7b8802652aeaa3a4b1b9a1751cddeff17fe4ec8c
@@ -23,15 +25,20 @@ need_released() { # need_released VARIABLE COMMIT
   export "$1=$folder/build/release/bin/muster"
 }
 
-# The program's speed does not matter, so it is not optimised. A shallow clone fetches the commit. An interrupted build
-# goes on where it was, because the extracted files always have the time of their commit.
+# A shallow clone fetches the commit.
+extract_released() { # extract_released COMMIT FOLDER
+  git cat-file -e "$1^{commit}" 2>/dev/null ||
+    GIT_TERMINAL_PROMPT=0 git fetch --quiet --depth=1 origin "$1" 2>/dev/null ||
+    die "this needs the released commit $1; it is neither in this clone nor at its origin"
+  git archive "$1" | tar -x -C "$2"
+}
+
+# The program's speed does not matter, so it is not optimised. An interrupted build goes on where it was, because the
+# extracted files always have the time of their commit.
 build_released() { # build_released COMMIT FOLDER
   local commit=$1 folder=$2 programs=(muster)
-  git cat-file -e "$commit^{commit}" 2>/dev/null ||
-    GIT_TERMINAL_PROMPT=0 git fetch --quiet --depth=1 origin "$commit" 2>/dev/null ||
-    die "the upgrade tests need the released commit $commit; it is neither in this clone nor at its origin"
+  extract_released "$commit" "$folder"
   setup clang
-  git archive "$commit" | tar -x -C "$folder"
   # test_systemd.py makes the release's package, which has manual pages from 0.4.0 on.
   [ ! -e "$folder/apps/write_man_pages.cpp" ] || programs+=(muster_man_pages)
   run_logged "Configuring the release ${commit:0:8}" build/log/configure-released.log \

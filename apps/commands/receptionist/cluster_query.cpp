@@ -101,8 +101,8 @@ class cluster_query {
 result<std::string> query_cluster(const config::receptionist_command_line& line, config::property_map properties,
                                   event_log& log) try {
   const auto timeout = parse_duration(line.timeout);
-  if (!timeout && !line.timeout.empty()) {
-    return fail(errc::invalid_argument, "--timeout is '{}'; expected a time such as 10s", line.timeout);
+  if (timeout && *timeout > std::chrono::hours{24}) {
+    return fail(errc::invalid_argument, "--timeout is '{}'; the limit is 24h", line.timeout);
   }
   properties.erase("cluster.http");  // the file may be that of a member on this machine
   auto pool = os::actor_pool::make({.threads = 1});

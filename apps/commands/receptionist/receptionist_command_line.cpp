@@ -57,7 +57,8 @@ verb_parser& add_query(verb_parser& command, receptionist_command_line& line,
                  "A member of the cluster, as HOST:PORT, or service:NAME. May be repeated.");
   verb.add_value("--config", "FILE", line.file, "A configuration file, such as that of a member.");
   verb.add_value("--timeout", "TIME", line.timeout,
-                 "Keep trying for this long. Default: 5s, or until all seeds have refused.");
+                 "Keep trying for this long, up to 24h. Default: 5s, or until all seeds have refused.")
+      ->check(check_delay);
   add_json_option(verb, line.writes_json, "Write one JSON object.");
   verb.accept_properties(line.properties);
   verb.on_parsed([&line, requested] {

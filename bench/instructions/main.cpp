@@ -1,0 +1,85 @@
+// bench-instructions OPERATION COUNT repeats one operation of actors, so that callgrind can count its instructions.
+
+#include <unistd.h>
+
+#include <atomic>
+#include <cstdint>
+#include <cstdlib>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/actor/actor_system.hpp"
+#include "muster/actor/coroutine.hpp"
+#include "muster/os/actor_pool.hpp"
+
+namespace muster::bench {
+namespace {
+
+using number = std::int64_t;
+
+struct ping {
+  number value{0};
+  actor_ref<number> reply_to{};
+};
+
+std::atomic<number> remaining{0};
+
+/// Ends the process after the last operation, because the shutdown must not count.
+void count_one() {
+  if (--remaining == 0) std::_Exit(0);
+}
+
+actor_ref<ping> spawn_echo(actor_system& system) {
+  return system.spawn<ping>("", [](const ping& request) { request.reply_to.tell(request.value); });
+}
+
+void run_round_trips(actor_system& system, number /*count*/) {
+  const auto player = [echo = spawn_echo(system)](actor_context<number>& self, number value) {
+    count_one();
+    echo.tell({value, self.self()});
+  };
+  system.spawn<number>("", player).tell(0);
+}
+
+void run_asks(actor_system& system, number count) {
+  const auto asker = [echo = spawn_echo(system)](actor_context<number>& self, number rounds) -> void {
+    for (number round = 0; round < rounds; ++round) {
+      auto answer = self.ask(echo, ping{round});
+      co_await answer;
+      answer ? count_one() : std::_Exit(1);
+    }
+  };
+  system.spawn<number>("", asker).tell(count);
+}
+
+void run_many_to_one(actor_system& system, number count) {
+  constexpr number sender_count = 100;
+  const auto sender = [sink = system.spawn<number>("", [](number) { count_one(); })](number share) {
+    for (number value = 0; value < share; ++value) sink.tell(value);
+  };
+  for (number i = 0; i < sender_count; ++i) system.spawn<number>("", sender).tell((count + i) / sender_count);
+}
+
+void run_spawns(actor_system& system, number count) {
+  struct idler final : actor<number> {
+    void on_start(context&) override { count_one(); }
+    void receive(context&, number) override {}
+  };
+  for (number i = 0; i < count; ++i) system.spawn<idler>("");
+}
+
+}  // namespace
+}  // namespace muster::bench
+
+int main(int argc, char** argv) {
+  using namespace muster::bench;
+  const std::map<std::string_view, void (*)(muster::actor_system&, number)> operations{
+      {"round-trip", run_round_trips}, {"ask", run_asks}, {"many-to-one", run_many_to_one}, {"spawn", run_spawns}};
+  if (argc != 3 || !operations.contains(argv[1])) return 2;
+  remaining = std::stol(argv[2]);
+  muster::actor_system system{"bench", {.runs_on = *muster::os::actor_pool::make({.threads = 2})}};
+  operations.at(argv[1])(system, remaining);
+  ::pause();
+}

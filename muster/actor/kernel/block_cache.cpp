@@ -1,0 +1,44 @@
+#include "muster/actor/kernel/block_cache.hpp"
+
+#include <span>
+
+// It exists if the program has AddressSanitizer, even if this library was built without.
+extern "C" [[gnu::weak]] void __asan_init();  // NOLINT(bugprone-reserved-identifier, readability-identifier-naming)
+
+namespace muster::actor_kernel {
+namespace {
+
+thread_local block_cache* this_threads_cache{nullptr};
+
+}  // namespace
+
+block_cache::block_cache() noexcept {
+  // AddressSanitizer must see each block's end, or it misses a later use.
+  if (&__asan_init == nullptr) this_threads_cache = this;
+}
+
+block_cache::~block_cache() {
+  this_threads_cache = nullptr;
+  for (const shelf& kept : shelves_) {
+    for (void* const block : std::span{kept.blocks}.first(kept.count)) ::operator delete(block);
+  }
+}
+
+inline block_cache::shelf* block_cache::shelf_for(std::size_t bytes) noexcept {
+  block_cache* const cache = this_threads_cache;
+  const std::size_t index = bytes / sizeof(void*);
+  return cache != nullptr && index < cache->shelves_.size() ? &cache->shelves_[index] : nullptr;
+}
+
+void* block_cache::allocate(std::size_t bytes) {
+  shelf* const kept = shelf_for(bytes);
+  return kept != nullptr && kept->count != 0 ? kept->blocks[--kept->count] : ::operator new(bytes);
+}
+
+void block_cache::deallocate(void* block, std::size_t bytes) noexcept {
+  shelf* const kept = shelf_for(bytes);
+  if (kept == nullptr || kept->count == kept->blocks.size()) return ::operator delete(block);
+  kept->blocks[kept->count++] = block;
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <memory>
+#include <new>
+
+namespace muster::actor_kernel {
+
+/// While it lives, the thread that has made it keeps a few freed blocks of each small size. An ask needs eight blocks
+/// for a microsecond, and the general allocator takes five times as long for each. Any thread may free any block.
+class block_cache {
+ public:
+  block_cache() noexcept;
+  block_cache(const block_cache&) = delete;
+  block_cache& operator=(const block_cache&) = delete;
+  ~block_cache();
+
+  /// The size must be a multiple of a pointer's.
+  [[nodiscard]] static void* allocate(std::size_t bytes);
+  static void deallocate(void* block, std::size_t bytes) noexcept;
+
+ private:
+  struct shelf {
+    std::size_t count{0};
+    std::array<void*, 7> blocks{};
+  };
+  /// Null if this thread keeps no such blocks.
+  [[nodiscard]] static shelf* shelf_for(std::size_t bytes) noexcept;
+
+  std::array<shelf, 64> shelves_{};
+};
+
+/// A base for classes whose objects come from the `block_cache`.
+struct short_lived {
+  // NOLINTNEXTLINE(misc-new-delete-overloads, cert-dcl54-cpp): its counterpart takes the size too
+  static void* operator new(std::size_t bytes) { return block_cache::allocate(bytes); }
+  static void operator delete(void* block, std::size_t bytes) noexcept { block_cache::deallocate(block, bytes); }
+  static void* operator new(std::size_t bytes, std::align_val_t alignment) { return ::operator new(bytes, alignment); }
+  static void operator delete(void* block, std::align_val_t alignment) noexcept { ::operator delete(block, alignment); }
+};
+
+/// The same for the nodes of a container.
+template <typename T>
+struct short_lived_allocator {
+  using value_type = T;
+
+  short_lived_allocator() = default;
+  template <typename Other>
+  explicit(false) short_lived_allocator(short_lived_allocator<Other>) noexcept {}
+
+  [[nodiscard]] T* allocate(std::size_t count) {
+    if (alignof(T) != alignof(void*) || count != 1) return std::allocator<T>{}.allocate(count);
+    return static_cast<T*>(block_cache::allocate(sizeof(T)));
+  }
+  void deallocate(T* block, std::size_t count) noexcept {
+    if (alignof(T) != alignof(void*) || count != 1) return std::allocator<T>{}.deallocate(block, count);
+    block_cache::deallocate(block, sizeof(T));
+  }
+  friend bool operator==(short_lived_allocator, short_lived_allocator) noexcept { return true; }
+};
+
+}  // namespace muster::actor_kernel

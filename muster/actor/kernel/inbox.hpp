@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "muster/actor/mailbox.hpp"
+
+namespace muster::actor_kernel {
+
+class coroutine_set;
+
+/// The envelopes that an actor has taken from its mailbox and not handled yet, oldest first. Those that it has *held*
+/// wait for the next instance, and are older than the rest. `coroutines` may be null. Only the actor's turns use it.
+class inbox {
+ public:
+  inbox() = default;
+  inbox(const inbox&) = delete;
+  inbox& operator=(const inbox&) = delete;
+  ~inbox();
+
+  /// The link to the envelope that comes next.
+  [[nodiscard]] envelope*& next_link(const coroutine_set* coroutines) noexcept {
+    return coroutines == nullptr ? first_ : link_after_waiting(*coroutines);
+  }
+  void put_next(std::unique_ptr<envelope> item, const coroutine_set* coroutines) noexcept;
+
+  void hold(std::unique_ptr<envelope> item) { held_.push_back(std::move(item)); }
+  /// The held envelopes come next.
+  void release(const coroutine_set* coroutines) noexcept;
+  [[nodiscard]] std::vector<std::unique_ptr<envelope>> take_held() noexcept { return std::move(held_); }
+
+  /// Closes the mailbox, unless it or the inbox has an envelope that `outlives_instance`. Returns whether it has
+  /// closed.
+  [[nodiscard]] bool try_close(mailbox& source) noexcept;
+  /// Closes the mailbox, and holds all envelopes.
+  void close(mailbox& source);
+
+ private:
+  [[nodiscard]] envelope*& link_after_waiting(const coroutine_set& coroutines) noexcept;
+
+  envelope* first_{nullptr};
+  std::vector<std::unique_ptr<envelope>> held_;
+};
+
+}  // namespace muster::actor_kernel

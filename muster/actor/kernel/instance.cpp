@@ -1,0 +1,203 @@
+#include "muster/actor/kernel/instance.hpp"
+
+#include <algorithm>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/cell.hpp"
+#include "muster/actor/coroutine_set.hpp"
+#include "muster/actor/kernel/signal.hpp"
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/turn_watch.hpp"
+
+namespace muster::actor_kernel {
+namespace {
+
+/// An endless loop must not keep a retired object for ever. This time follows the deadlines of its requests.
+constexpr duration retirement_max = std::chrono::minutes{1};
+
+/// Takes the entries out first, because their messages have destructors of the user.
+template <typename Map>
+Map take_generation(Map& all, std::optional<std::uint64_t> only) {
+  if (!only) return std::exchange(all, {});
+  Map taken;
+  for (auto next = all.begin(); next != all.end();) {
+    const auto entry = next++;
+    if (entry->second.generation == only) taken.insert(all.extract(entry));
+  }
+  return taken;
+}
+
+}  // namespace
+
+struct instance::activities {
+  struct timer {
+    timer_key key;
+    duration period{0};
+    std::shared_ptr<envelope> message;
+    std::uint64_t generation{0};
+  };
+  struct watch {
+    std::unique_ptr<envelope> notification;
+    std::uint64_t generation{0};
+  };
+  std::unordered_map<any_ref, watch> watched;
+  std::unordered_map<std::uint64_t, timer> timers;
+  std::unique_ptr<coroutine_set> coroutines;
+};
+
+instance::instance(cell& owner, std::uint32_t coroutines_max) noexcept
+    : owner_{owner}, coroutines_max_{coroutines_max} {}
+
+instance::~instance() = default;
+
+instance::activities& instance::ensure_activities() {
+  if (!activities_) activities_ = std::make_unique<activities>();
+  return *activities_;
+}
+
+// --- the object ---
+
+std::size_t instance::clean_up(std::optional<std::uint64_t> retired) noexcept {
+  // Coroutines go first, because the destructors of their variables may use timers and watches.
+  std::size_t coroutine_count = 0;
+  if (coroutine_set* const open = used_coroutines()) {
+    coroutine_count = retired ? open->destroy_retired(*retired) : open->destroy_all();
+  }
+  if (activities_) {
+    const auto timers = take_generation(activities_->timers, retired);
+    const auto watched = take_generation(activities_->watched, retired);
+    for (const auto& [number, timer] : timers) owner_.shared_kernel()->timers().cancel(timer.key);
+    for (const auto& [target, notification] : watched) {
+      if (target) refs::target(target)->remove_watcher(&owner_);
+    }
+    if (!retired) {
+      coroutines_ = nullptr;
+      activities_ = nullptr;
+    }
+  }
+  const stop_when urgency = owner_.life().must_stop_now() ? stop_when::now : stop_when::drained;
+  for (cell* const child : children_) {
+    if (!retired || child->life().parent_generation() == retired) child->handle_stop(urgency);
+  }
+  return coroutine_count;
+}
+
+void instance::end() noexcept {
+  clean_up();
+  object_ = nullptr;
+}
+
+void instance::retire() {
+  const instant now = owner_.now();
+  const instant last_deadline = std::max(coroutines().retire(generation(), std::move(object_)), now);
+  set_timer(
+      deadline_after(last_deadline, retirement_max) - now, /*period=*/duration{0},
+      make_signal(lane::overtakes, [this, retired = generation()](const cell& actor) {
+        const std::size_t count = clean_up(retired);
+        actor.write(event{severity::warning, "coroutines_destroyed"}.with("name", actor.path()).with("count", count));
+      }));
+}
+
+void instance::end_idle_retired() noexcept {
+  for (const std::uint64_t ended : coroutines().drop_ended_instances()) clean_up(ended);
+}
+
+bool instance::has_generation(std::uint64_t wanted) const noexcept {
+  if (!owner_.life().cycle().is_alive()) return false;
+  return wanted == generation() || (used_coroutines() != nullptr && used_coroutines()->is_retired(wanted));
+}
+
+bool instance::try_continue(const work_context& origin) noexcept {
+  if (!has_generation(origin.generation)) return false;
+  owner_.work() = origin;
+  return true;
+}
+
+// --- coroutines ---
+
+coroutine_set& instance::make_coroutines() {
+  ensure_activities().coroutines = std::make_unique<coroutine_set>(coroutines_max_, owner_.work());
+  coroutines_ = activities_->coroutines.get();
+  return *used_coroutines();
+}
+
+bool instance::has_open_coroutines() const noexcept {
+  return used_coroutines() != nullptr && !used_coroutines()->empty();
+}
+
+// --- timers ---
+
+timer_id instance::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
+  const timer_key key{deadline_after(owner_.now(), delay), owner_.shared_kernel()->next_unique_number()};
+  ensure_activities().timers.emplace(key.number,
+                                     activities::timer{key, period, std::move(item), owner_.work().generation});
+  owner_.shared_kernel()->timers().add(key, &owner_);
+  return timer_id{key.number};
+}
+
+bool instance::cancel_timer(timer_id id) {
+  if (!activities_) return false;
+  const auto cancelled = activities_->timers.extract(id.value());
+  if (cancelled.empty()) return false;
+  owner_.shared_kernel()->timers().cancel(cancelled.mapped().key);
+  return true;
+}
+
+bool instance::timer_overtakes(std::uint64_t number) const noexcept {
+  if (!activities_) return false;
+  const auto found = activities_->timers.find(number);
+  return found != activities_->timers.end() && found->second.message->overtakes(owner_);
+}
+
+void instance::deliver_timer(std::uint64_t number) {
+  if (!activities_) return;
+  auto& timers = activities_->timers;
+  const auto found = timers.find(number);
+  if (found == timers.end()) return;
+  // Hold a reference to the message, because the actor may cancel the timer while handling it.
+  const std::shared_ptr<envelope> item = found->second.message;
+  if (found->second.period == duration{0}) {
+    timers.erase(found);
+  } else {
+    auto& [key, period, message, generation] = found->second;
+    const instant now = owner_.now();
+    key.due += period;
+    if (key.due <= now) key.due += period * ((now - key.due) / period + 1);  // skip missed ticks
+    owner_.shared_kernel()->timers().add(key, &owner_);
+  }
+  if (const message_type* const type = item->type()) turn_watch::note_operation(*type);
+  item->deliver(owner_);
+}
+
+// --- watches ---
+
+void instance::watch(const any_ref& target, std::unique_ptr<envelope> notification) {
+  const auto [it, is_new] = ensure_activities().watched.insert_or_assign(
+      target, activities::watch{std::move(notification), owner_.work().generation});
+  if (!is_new) return;
+  if (target) {
+    refs::target(target)->add_watcher(&owner_);
+  } else {
+    owner_.handle_terminated(nullptr);  // a null ref counts as stopped
+  }
+}
+
+void instance::unwatch(const any_ref& target) {
+  if (activities_ && activities_->watched.erase(target) != 0 && target) refs::target(target)->remove_watcher(&owner_);
+}
+
+void instance::deliver_terminated(const endpoint_ptr& stopped) {
+  // The actor may have called `unwatch` while this signal was queued.
+  if (!activities_) return;
+  auto entry = activities_->watched.extract(refs::any(stopped));
+  if (entry.empty()) return;
+  if (entry.mapped().notification) {
+    entry.mapped().notification->deliver(owner_);
+  } else {
+    owner_.call_on_terminated(terminated{entry.key()});
+  }
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "muster/actor/actor_ref.hpp"
+#include "muster/actor/cell_list.hpp"
+#include "muster/actor/mailbox.hpp"
+#include "muster/actor/work_context.hpp"
+#include "muster/base/strong.hpp"
+
+namespace muster {
+
+/// Identifies a timer for `cancel`. The default value matches no timer.
+using timer_id = strong<struct timer_id_tag, std::uint64_t>;
+
+}  // namespace muster
+
+namespace muster::actor_kernel {
+
+class coroutine_set;
+
+/// Owns the object of the user's class, with its timers, watches, children and coroutines. Each of these has the
+/// *generation* of the object that has started it, so those of a retired object end apart from its successor's. Only
+/// the actor's turns use it, unless a comment says otherwise.
+class instance {
+ public:
+  using object_ptr = std::unique_ptr<void, void (*)(void*)>;
+
+  instance(cell& owner, std::uint32_t coroutines_max) noexcept;
+  ~instance();
+
+  // --- the object ---
+
+  [[nodiscard]] void* object() const noexcept { return object_.get(); }
+  void set_object(object_ptr made) noexcept { object_ = std::move(made); }
+  /// The one clean-up. It destroys the coroutines, cancels the timers and watches, and asks the children to stop: those
+  /// of one retired generation, or else all. Returns the number of coroutines.
+  std::size_t clean_up(std::optional<std::uint64_t> retired = {}) noexcept;
+  /// Cleans up, and destroys the object.
+  void end() noexcept;
+  /// The object gets no more messages, and ends with its last coroutine.
+  void retire();
+  void end_idle_retired() noexcept;
+  /// Makes way for the next object.
+  void next_generation() noexcept { generation_.store(generation() + 1, std::memory_order_relaxed); }
+  /// That of the newest object. Any thread may call it.
+  [[nodiscard]] std::uint64_t generation() const noexcept { return generation_.load(std::memory_order_relaxed); }
+  /// False if that object has ended, so that the answers meant for it are dropped.
+  [[nodiscard]] bool has_generation(std::uint64_t wanted) const noexcept;
+  /// Makes `origin` the current work. Returns false if its object has ended.
+  [[nodiscard]] bool try_continue(const work_context& origin) noexcept;
+
+  // --- what it has started ---
+
+  /// A timer with a zero `period` fires once.
+  timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
+  bool cancel_timer(timer_id id);
+  [[nodiscard]] bool timer_overtakes(std::uint64_t number) const noexcept;
+  void deliver_timer(std::uint64_t number);
+
+  /// If `notification` is not null, it is delivered instead of `terminated`.
+  void watch(const any_ref& target, std::unique_ptr<envelope> notification);
+  void unwatch(const any_ref& target);
+  void deliver_terminated(const endpoint_ptr& stopped);
+
+  [[nodiscard]] cell_list& children() noexcept { return children_; }
+
+  [[nodiscard]] coroutine_set& coroutines() {
+    return used_coroutines() != nullptr ? *used_coroutines() : make_coroutines();
+  }
+  /// Null until `coroutines` is used. Other threads may only compare it with null.
+  [[nodiscard]] coroutine_set* used_coroutines() const noexcept { return coroutines_.load(std::memory_order_acquire); }
+  [[nodiscard]] bool has_open_coroutines() const noexcept;
+
+ private:
+  struct activities;
+
+  [[nodiscard]] activities& ensure_activities();
+  [[nodiscard]] coroutine_set& make_coroutines();
+
+  cell& owner_;
+  object_ptr object_{nullptr, nullptr};
+  std::atomic<std::uint64_t> generation_{0};
+  std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none
+  std::atomic<coroutine_set*> coroutines_{nullptr};  // lies in `activities_`
+  cell_list children_;
+  const std::uint32_t coroutines_max_;
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,93 @@
+#include "muster/actor/kernel/intake.hpp"
+
+#include "muster/actor/cell.hpp"
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
+
+namespace muster::actor_kernel {
+
+bool intake::try_enter(request_record& request) {
+  if (admission_.try_enter(request, owner_.executor())) return true;
+  if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
+  record_refusal(owner_, request_outcome::overloaded);
+  return false;
+}
+
+tell_outcome intake::refuse_overloaded(const envelope& item) {
+  reject(*owner_.shared_kernel(), owner_, item, dead_letter_reason::overloaded);
+  return tell_outcome::accepted;
+}
+
+tell_outcome intake::refuse_full(const message_type& type, on_refusal refusal_mode) {
+  queued_count_.fetch_sub(1, std::memory_order_relaxed);
+  if (owner_.is_stopped()) return refuse_stopped(type, refusal_mode);
+  record_refusal(owner_, request_outcome::mailbox_full);
+  if (refusal_mode == on_refusal::dead_letter) {
+    owner_.shared_kernel()->dead_letter_sink().publish(refs::any(&owner_), type, dead_letter_reason::mailbox_full);
+  }
+  return tell_outcome::full;
+}
+
+tell_outcome intake::refuse_stopped(const message_type& type, on_refusal refusal_mode) {
+  record_refusal(owner_, request_outcome::stopped);
+  if (refusal_mode == on_refusal::dead_letter) {
+    owner_.shared_kernel()->dead_letter_sink().publish(refs::any(&owner_), type, dead_letter_reason::stopped);
+  }
+  return tell_outcome::stopped;
+}
+
+bool intake::try_begin_observed(envelope& item) {
+  const request_ptr& request = item.request;
+  // What Muster's own actors do for one message, they do for many senders.
+  if ((item.trace || meter_.shared() != nullptr) && !item.is_encoded && !owner_.suits_tellers()) {
+    owner_.work().trace = std::move(item.trace);
+    owner_.work().run = new handler_run{
+        owner_, {*item.type(), meter_.shared(), item.queued_at, request ? request->time.deadline : instant_never}};
+  }
+  if (!request) return true;
+  if (!request->try_take()) {
+    admission_.handle_missed(*request);
+    owner_.work().finish_run(request_outcome::expired);
+    record_refusal(owner_, request_outcome::expired);
+    // Only an ask of this node withdraws its request, and it has noted the type.
+    owner_.shared_kernel()->dead_letter_sink().publish(refs::any(&owner_), *request->handled_type,
+                                                       dead_letter_reason::expired);
+    return false;
+  }
+  owner_.work().request = request;
+  owner_.work().ask_depth = deeper_than(request->depth);
+  return true;
+}
+
+bool intake::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
+  // A node of 0.4.0 sends no record, but the time is also in the call.
+  if (!owner_.work().request) owner_.work().request = new request_record{/*ask_number=*/0, time, /*ask_depth=*/0};
+  const auto refusal = admission_.judge(*owner_.work().request, type, owner_.executor());
+  if (!refusal) return true;
+  const auto outcome = refusal == dead_letter_reason::expired ? request_outcome::expired : request_outcome::overloaded;
+  owner_.work().finish_run(outcome);
+  record_refusal(owner_, outcome);
+  owner_.shared_kernel()->dead_letter_sink().publish(refs::any(&owner_), type, *refusal);
+  if (reply_to) refs::target(reply_to)->refuse_call(error_of(*refusal, owner_, type.log_name));
+  return false;
+}
+
+void intake::reject_leftover(envelope& item) noexcept {
+  record_refusal(owner_, request_outcome::stopped);
+  reject(*owner_.shared_kernel(), owner_, item, dead_letter_reason::stopped);
+  item.handle_discarded(owner_);
+}
+
+void intake::handle_blocking_call() {
+  if (owner_.life().cycle().stage == life_stage::loading) return admission_.handle_blocking_start();
+  admission_.handle_blocking_call(owner_.work());
+}
+
+duration intake::handle_answered(request_outcome outcome) {
+  owner_.work().finish_run(outcome);
+  return admission_.handle_answered(owner_.work(), owner_.executor());
+}
+
+ask_origin intake::origin_of_asks() { return admission_.origin_of_asks(owner_.work()); }
+
+}  // namespace muster::actor_kernel

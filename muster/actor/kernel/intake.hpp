@@ -1,0 +1,77 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "muster/actor/actor_meter.hpp"
+#include "muster/actor/actor_ref.hpp"
+#include "muster/actor/admission.hpp"
+#include "muster/actor/mailbox.hpp"
+#include "muster/actor/spawn_options.hpp"
+
+namespace muster::actor_kernel {
+
+/// Keeps the books of an actor's messages: which may enter its mailbox and which may begin, and the figures about both.
+class intake {
+ public:
+  intake(cell& owner, const spawn_options& options, std::shared_ptr<handler_history> history,
+         work_figures* figures) noexcept
+      : owner_{owner},
+        capacity_{options.mailbox.capacity},
+        meter_{figures},
+        admission_{options.sheds, std::move(history)} {}
+
+  // --- from any thread ---
+
+  /// That of the mailbox, or 0 if it has none.
+  [[nodiscard]] std::size_t capacity() const noexcept { return capacity_; }
+  [[nodiscard]] bool has_room() const noexcept {
+    return capacity_ == 0 || queued_count_.load(std::memory_order_relaxed) < capacity_;
+  }
+  [[nodiscard]] actor_meter& meter() noexcept { return meter_; }
+  [[nodiscard]] const actor_meter& meter() const noexcept { return meter_; }
+  [[nodiscard]] std::uint32_t queued_calls() const noexcept { return admission_.queued_count(); }
+
+  /// Takes a place in the mailbox, and returns false if that was full. `refuse_full` gives the place back.
+  [[nodiscard]] bool take_place() noexcept {
+    return capacity_ == 0 || queued_count_.fetch_add(1, std::memory_order_relaxed) < capacity_;
+  }
+  /// Returns false, and gives the place back, if the request would probably expire in the mailbox.
+  [[nodiscard]] bool try_enter(request_record& request);
+  tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
+  tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
+  /// The ask fails with the reason, so its sender has nothing left to do.
+  tell_outcome refuse_overloaded(const envelope& item);
+  /// A message leaves the mailbox. Then call `try_begin` or `reject_leftover`, unless it goes to another actor.
+  void handle_left(envelope& item) noexcept {
+    if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
+    if (item.request) admission_.handle_left(*item.request);
+    meter_.handle_left(item);
+  }
+  void reject_leftover(envelope& item) noexcept;
+
+  // --- from the actor's turns ---
+
+  void handle_decoded(const request_record& request) noexcept { admission_.handle_decoded(request); }
+  /// Makes the message the current work, unless its caller has withdrawn it.
+  [[nodiscard]] bool try_begin(envelope& item) {
+    return (!item.request && !item.trace && meter_.shared() == nullptr) || try_begin_observed(item);
+  }
+  /// Returns false for a call that has expired or probably would, and makes it a dead letter.
+  [[nodiscard]] bool admit_call(const request_time& time, const message_type& type, const any_ref& reply_to);
+  void handle_blocking_call();
+  /// Returns the `call_reply::queued_time` of the current request.
+  duration handle_answered(request_outcome outcome);
+  [[nodiscard]] ask_origin origin_of_asks();
+
+ private:
+  [[nodiscard]] bool try_begin_observed(envelope& item);
+
+  cell& owner_;
+  const std::size_t capacity_;
+  std::atomic<std::size_t> queued_count_{0};  // counted only if there is a capacity
+  actor_meter meter_;
+  admission admission_;
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+
+namespace muster::actor_kernel {
+
+/// The life of an actor, as a pure state machine. `life_driver` feeds it, and life_cycle.test.cpp has its whole table.
+/// The *instance* is the object of the user's class. A restart, a retirement and a renewal each replace it:
+///
+///     starting -> loading -> running -> stop_due -> stopping      then the actor ends, or is renewed and starts again
+///        ^                    |   ^
+///        +--- backing_off <---+   +--> retired                    after an exception
+
+enum class life_stage : std::uint8_t {
+  backing_off,  ///< it has no instance, and waits for a timer
+  starting,     ///< it has no instance, and waits until the children of the last one have stopped
+  loading,      ///< the constructor, `on_start` or a coroutine of `on_start` runs
+  running,
+  retired,   ///< the instance gets no more messages, but its coroutines run on; it has no successor yet
+  stop_due,  ///< the current handler is the last
+  stopping,  ///< it waits for its children
+};
+
+/// How urgently others have asked the actor to stop. Only a renewal lowers it.
+enum class stop_order : std::uint8_t { none, drained, without_waiting, now };
+
+/// What the last instance has done, as far as that decides whether another may follow.
+enum class last_act : std::uint8_t { none, quit, failed_start };
+
+enum class life_event : std::uint8_t {
+  backoff_ends,
+  start,
+  coroutines_end,  ///< none is open
+  // The four answers to an exception:
+  restart,
+  back_off,
+  retire,
+  fail,
+  quit,  ///< the instance calls `self.stop()`
+  halt,  ///< the actor must stop for any other reason, such as a lost lease
+  begin_stop,
+  renew,
+};
+
+struct life_cycle {
+  life_stage stage{life_stage::starting};
+  stop_order order{stop_order::none};
+  last_act act{last_act::none};
+
+  /// An event that does not fit the stage changes nothing.
+  [[nodiscard]] constexpr life_cycle after(life_event event) const noexcept {
+    using enum life_stage;
+    switch (event) {
+      case life_event::backoff_ends: return at(stage == backing_off ? starting : stage);
+      case life_event::start:
+        if (stage == starting) return {loading, order};
+        return stage == retired && order == stop_order::none ? life_cycle{running} : *this;
+      case life_event::coroutines_end:
+        return order != stop_order::none ? halted() : at(stage == loading ? running : stage);
+      case life_event::restart: return failed(starting);
+      case life_event::back_off: return failed(backing_off);
+      case life_event::retire: return failed(retired);
+      case life_event::fail: return failed(stop_due).halted();
+      case life_event::quit: return {halted().stage, order, last_act::quit};
+      case life_event::halt: return halted();
+      case life_event::begin_stop: return at(stage == stop_due ? stopping : stage);
+      case life_event::renew: return stage == stopping && order != stop_order::now ? life_cycle{} : *this;
+    }
+    return *this;
+  }
+  [[nodiscard]] constexpr life_cycle after(stop_order given) const noexcept {
+    const life_cycle ordered{stage, given > order ? given : order, act};
+    return given > stop_order::drained ? ordered.halted() : ordered;
+  }
+
+  [[nodiscard]] constexpr bool takes_messages() const noexcept {
+    return stage == life_stage::loading || stage == life_stage::running;
+  }
+  /// Whether answers and coroutines may still run.
+  [[nodiscard]] constexpr bool is_alive() const noexcept {
+    return stage >= life_stage::loading && stage != life_stage::stopping;
+  }
+  [[nodiscard]] constexpr bool is_ending() const noexcept { return stage >= life_stage::stop_due; }
+
+  friend constexpr bool operator==(const life_cycle&, const life_cycle&) = default;
+
+ private:
+  [[nodiscard]] constexpr life_cycle at(life_stage next) const noexcept { return {next, order, act}; }
+  [[nodiscard]] constexpr life_cycle halted() const noexcept { return at(is_ending() ? stage : life_stage::stop_due); }
+  [[nodiscard]] constexpr life_cycle failed(life_stage next) const noexcept {
+    if (!takes_messages()) return *this;
+    return {next, order, stage == life_stage::loading ? last_act::failed_start : act};
+  }
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,320 @@
+#include "muster/actor/kernel/life_driver.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include "muster/actor/cell.hpp"
+#include "muster/actor/coroutine_set.hpp"
+#include "muster/actor/kernel/signal.hpp"
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/turn_watch.hpp"
+
+namespace muster::actor_kernel {
+namespace {
+
+// What an actor does when it handles no message.
+constexpr message_type signal_operation{"a signal", {}};
+constexpr message_type drained_operation{"on_drained", {}};
+constexpr message_type start_operation{"its start", {}};
+constexpr message_type stop_operation{"its stop", {}};
+
+[[gnu::noinline]] void release_all(work_context& work) noexcept {
+  work.run.reset();
+  work.trace.reset();
+  work.request.reset();
+}
+
+void schedule_stall_check(cell& actor, const stop_schedule& times) {
+  if (!actor.instance().has_open_coroutines()) return;
+  // Even if the time is over, an ask may soon fail by itself, because its target stops too.
+  const duration delay = std::max(times.patient_until - actor.now(), times.stall_time / 4);
+  actor.instance().set_timer(delay, /*period=*/duration{0}, make_signal(lane::overtakes, [times](cell& checked) {
+                               instance& current = checked.instance();
+                               const bool has_stalled = current.has_open_coroutines() &&
+                                                        current.coroutines().has_stalled(times, checked.now());
+                               has_stalled ? checked.life().handle_order(stop_order::without_waiting)
+                                           : schedule_stall_check(checked, times);
+                             }));
+}
+
+}  // namespace
+
+life_driver::life_driver(cell& owner, boost::intrusive_ptr<cell> parent, const supervision& on_failure,
+                         std::string_view actor_type, std::shared_ptr<const lease> run_lease,
+                         std::unique_ptr<tenure> rules) noexcept
+    : owner_{owner},
+      parent_{std::move(parent)},
+      parent_generation_{parent_ ? parent_->work().generation : 0},
+      lease_{parent_ ? std::shared_ptr{parent_->life().lease_} : std::move(run_lease)},
+      tenure_{std::move(rules)},
+      actor_type_{actor_type},
+      supervisor_{on_failure} {}
+
+life_driver::~life_driver() = default;
+
+bool life_driver::is_superseded() const noexcept {
+  return parent_ && (parent_->instance().generation() != parent_generation_ || parent_->life().is_superseded());
+}
+
+bool life_driver::has_lost_lease() const { return lease_ && lease_->has_expired(owner_.executor()); }
+
+// --- orders to stop ---
+
+void life_driver::order_stop(stop_order order) {
+  // `now` needs the signal too, because that wakes an idle actor.
+  if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
+  const lane taken = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
+  owner_.signal(make_signal(taken, [order](cell& actor) { actor.life().handle_order(order); }));
+}
+
+void life_driver::stop_when_stalled(const stop_schedule& times) {
+  owner_.signal(make_signal(lane::overtakes, [times](cell& actor) { schedule_stall_check(actor, times); }));
+}
+
+void life_driver::give_up() {
+  must_stop_now_.store(true, std::memory_order_relaxed);
+  auto [waiting, was_idle] = owner_.mailbox_.close();
+  while (waiting != nullptr) {
+    const std::unique_ptr<envelope> item{std::exchange(waiting, waiting->next)};
+    if (item->type() == nullptr) continue;
+    owner_.intake().handle_left(*item);
+    owner_.intake().reject_leftover(*item);
+  }
+  // A turn that is running or scheduled notices the closed mailbox after its current message.
+  if (was_idle) owner_.executor().execute(owner_);
+}
+
+void life_driver::handle_order(stop_order order) {
+  instance& current = owner_.instance();
+  // The children get the order `drained` only with the clean-up, because the coroutines may still need them.
+  if (order > std::max(cycle_.order, stop_order::drained)) {
+    for (cell* const child : current.children()) child->life().order_stop(order);
+  }
+  cycle_ = cycle_.after(order);
+  current.has_open_coroutines() ? current.coroutines().finish_first() : apply(life_event::coroutines_end);
+}
+
+// --- the user's code ---
+
+[[gnu::always_inline]] inline void life_driver::reset_work() noexcept {
+  work_context& work = owner_.work();
+  if (work.run || work.trace || work.request) release_all(work);
+  work.generation = owner_.instance().generation();
+  work.ask_depth = is_leased() ? 1 : 0;
+}
+
+template <typename Function>
+inline bool life_driver::is_interrupted(const message_type* operation, Function&& function) noexcept {
+  const turn_watch::scope watched{owner_, *operation};
+  try {
+    function();
+    if (owner_.instance().used_coroutines() != nullptr) resume_coroutines(operation);
+    return false;
+  } catch (const std::exception& exception) {
+    return handle_failure(*operation, exception.what());
+  } catch (...) {
+    return handle_failure(*operation, "an exception that is not a std::exception");
+  }
+}
+
+template <typename Function>
+inline void life_driver::run_supervised(const message_type& operation, Function&& function) noexcept {
+  if (is_interrupted(&operation, std::forward<Function>(function))) recover(operation);
+  reset_work();
+}
+
+void life_driver::recover(const message_type& operation) noexcept {
+  const auto replace_retired = [this] {
+    reset_work();
+    if (cycle_.stage != life_stage::retired) return;
+    apply(life_event::start);
+    if (cycle_.takes_messages()) owner_.make_instance();
+  };
+  while (is_interrupted(&operation, replace_retired)) {
+  }
+}
+
+void life_driver::resume_coroutines(const message_type*& operation) {
+  instance& current = owner_.instance();
+  current.used_coroutines()->resume_woken(operation,
+                                          [this] { return cycle_.is_ending() || must_stop_now() || has_lost_lease(); });
+  current.end_idle_retired();
+  if (tenure_) tenure_->handle_progress(owner_);
+  if (!current.has_open_coroutines()) apply(life_event::coroutines_end);
+}
+
+bool life_driver::handle_failure(const message_type& operation, std::string_view cause) {
+  instance& current = owner_.instance();
+  const bool is_of_retired = cycle_.is_alive() && owner_.work().generation != current.generation();
+  const bool restarts = cycle_.takes_messages() && !is_of_retired && cycle_.order == stop_order::none &&
+                        !(tenure_ && tenure_->winds_down()) && supervisor_.may_restart(owner_.now());
+  owner_.work().finish_run(request_outcome::exception);
+  event line{severity::error, "actor_failed"};
+  line.with("actor", owner_.address()).with("type", actor_type_).with("doing", operation.log_name).with("cause", cause);
+  line.with("then", restarts || is_of_retired ? "restart" : "stop");
+  if (!owner_.measured_key().empty()) line.with("key", owner_.measured_key());
+  owner_.write(line);
+  if (is_of_retired || !cycle_.is_alive()) return is_of_retired;
+
+  const supervision& rules = supervisor_.rules();
+  if (rules.spares_coroutines && cycle_.takes_messages() && current.object() != nullptr &&
+      current.has_open_coroutines()) {
+    if (!restarts) cycle_ = cycle_.after(stop_order::drained);
+    current.retire();
+    make_way(life_event::retire);
+    return true;
+  }
+  if (!restarts) {
+    apply(life_event::fail);
+    return false;
+  }
+  current.end();
+  make_way(rules.backoff > duration{0} ? life_event::back_off : life_event::restart);
+  return false;
+}
+
+// --- envelopes ---
+
+void life_driver::handle(std::unique_ptr<envelope> item) noexcept {
+  if ((!cycle_.takes_messages() || tenure_) && try_set_aside(item)) return;
+  const message_type* const type = item->type();
+  if (type != nullptr) {
+    owner_.intake().handle_left(*item);
+    if (!owner_.intake().try_begin(*item)) return reset_work();
+    if (tenure_) tenure_->handle_begun(owner_);
+  }
+  run_supervised(type != nullptr ? *type : signal_operation, [&] { item->deliver(owner_); });
+}
+
+bool life_driver::try_set_aside(std::unique_ptr<envelope>& item) noexcept {
+  const bool is_stopping = cycle_.stage == life_stage::stopping;
+  auto verdict = tenure::verdict::hold;
+  if (cycle_.is_alive()) {
+    if (item->overtakes(owner_)) return false;
+    if (cycle_.takes_messages()) verdict = tenure_->judge(owner_, *item);
+    if (verdict == tenure::verdict::begin) return false;
+  } else if (item->type() == nullptr && (is_stopping || !item->waits_with_messages())) {
+    return false;
+  }
+  owner_.inbox_.hold(std::move(item));
+  if (verdict == tenure::verdict::release) owner_.inbox_.release(owner_.instance().used_coroutines());
+  if (is_stopping ? !may_renew() : cycle_.order != stop_order::none) discard_held();
+  return true;
+}
+
+void life_driver::discard_held() noexcept {
+  for (auto& held : owner_.inbox_.take_held()) {
+    auto item = std::move(held);
+    if (item->type() == nullptr) continue;  // a signal
+    owner_.intake().handle_left(*item);
+    if (tenure_ && !has_lost_lease()) tenure_->take_leftover(item);
+    if (item) owner_.intake().reject_leftover(*item);
+  }
+}
+
+bool life_driver::call_on_drained() noexcept {
+  if (!cycle_.is_alive() || owner_.instance().object() == nullptr || has_lost_lease()) return false;
+  run_supervised(drained_operation, [&] { owner_.call_on_drained(); });
+  return true;
+}
+
+// --- transitions ---
+
+life_driver::step life_driver::advance() noexcept {
+  if (must_stop_now() || has_lost_lease()) apply(life_event::halt);
+  if (cycle_.stage == life_stage::stop_due) begin_stop();
+  if (!owner_.instance().children().empty()) return step::none;
+  if (cycle_.stage == life_stage::stopping && try_end()) return step::ended;
+  if (cycle_.stage != life_stage::starting) return step::none;
+  start();
+  return step::started;
+}
+
+void life_driver::start() noexcept {
+  instance& current = owner_.instance();
+  apply(life_event::start);
+  reset_work();
+  run_supervised(start_operation, [&] {
+    owner_.make_instance();
+    current.used_coroutines() != nullptr ? current.coroutines().finish_first() : apply(life_event::coroutines_end);
+  });
+  if (cycle_.is_alive()) owner_.inbox_.release(current.used_coroutines());
+}
+
+void life_driver::make_way(life_event event) noexcept {
+  owner_.instance().next_generation();
+  if (event != life_event::retire) owner_.on_drained_countdown_ = 0;
+  apply(event);
+  if (cycle_.stage != life_stage::backing_off) return;
+  kernel_state& kernel = *owner_.shared_kernel();
+  backoff_timer_ = {deadline_after(owner_.now(), supervisor_.rules().backoff), kernel.next_unique_number()};
+  kernel.timers().add(backoff_timer_, &owner_);
+}
+
+bool life_driver::try_end_backoff(std::uint64_t timer_number) noexcept {
+  if (timer_number != backoff_timer_.number) return false;
+  backoff_timer_ = {};
+  apply(life_event::backoff_ends);
+  return true;
+}
+
+bool life_driver::try_wind_up() noexcept {
+  if (!tenure_->winds_down() || cycle_.is_ending() || owner_.instance().has_open_coroutines()) return false;
+  apply(life_event::halt);
+  return true;
+}
+
+void life_driver::begin_stop() noexcept {
+  apply(life_event::begin_stop);
+  if (const std::size_t count = owner_.instance().clean_up()) report_lost_coroutines(count);
+  if (tenure_) tenure_->handle_progress(owner_);
+  if (backoff_timer_ != timer_key{}) owner_.shared_kernel()->timers().cancel(std::exchange(backoff_timer_, {}));
+  if (!may_renew()) discard_held();
+}
+
+void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
+  if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;  // the program itself has ended them
+  const life_driver* root = this;
+  while (root->parent_) root = &root->parent_->life();
+  // Thousands of entities may lose theirs at once, so their region reports the sum.
+  if (root->tenure_) return root->tenure_->count_lost_coroutines(count);
+  owner_.write(event{severity::warning, "coroutines_destroyed"}.with("name", owner_.path()).with("count", count));
+}
+
+bool life_driver::may_renew() const {
+  return tenure_ && !must_stop_now() && !has_lost_lease() && tenure_->renews(owner_);
+}
+
+bool life_driver::try_end() noexcept {
+  instance& current = owner_.instance();
+  if (current.object() != nullptr && !has_lost_lease()) run_supervised(stop_operation, [&] { owner_.call_on_stop(); });
+  {
+    const turn_watch::scope watched{owner_, stop_operation};
+    current.end();  // `on_stop` may have added timers or watches
+  }
+  if (may_renew() && !owner_.inbox_.try_close(owner_.mailbox_)) {
+    if (cycle_.order != stop_order::none) order_stop(cycle_.order);  // it holds for the next instance too
+    make_way(life_event::renew);
+    return false;
+  }
+
+  // `kernel.remove` drops the actor system's reference to the cell, which may be the last one.
+  const endpoint_ptr ended{&owner_};
+  kernel_state& kernel = *owner_.shared_kernel();
+  owner_.inbox_.close(owner_.mailbox_);
+  discard_held();
+  owner_.drop_factory();
+  if (owner_.turns() == turn_kind::own_thread) owner_.executor().dismiss(owner_);  // ends the actor's own thread
+  turn_watch::forget_actor();
+  kernel.remove(owner_);
+  owner_.watchers_.notify_ended(ended);
+  if (parent_) {
+    parent_->signal(make_signal(
+        lane::overtakes, [ended](cell& actor) { actor.instance().children().erase(static_cast<cell&>(*ended)); }));
+  }
+  kernel.handle_ended(owner_);
+  return true;
+}
+
+}  // namespace muster::actor_kernel

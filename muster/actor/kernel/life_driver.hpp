@@ -1,0 +1,110 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string_view>
+
+#include "muster/actor/endpoint.hpp"
+#include "muster/actor/kernel/life_cycle.hpp"
+#include "muster/actor/kernel/tenure.hpp"
+#include "muster/actor/lease.hpp"
+#include "muster/actor/stop_schedule.hpp"
+#include "muster/actor/supervisor.hpp"
+#include "muster/actor/timer_key.hpp"
+
+namespace muster::actor_kernel {
+
+/// Feeds an actor's `life_cycle`, and carries out its transitions. It runs all code of the user, because an exception
+/// there is one of the events.
+///
+/// An actor stops in these steps: destroy the waiting coroutines, stop the children, call `on_stop`, destroy the
+/// instance, turn queued messages into dead letters, free the name, notify the watchers, notify the parent.
+class life_driver {
+ public:
+  /// `parent`, `run_lease` and `rules` may be null. `actor_type` is for the log.
+  life_driver(cell& owner, boost::intrusive_ptr<cell> parent, const supervision& on_failure,
+              std::string_view actor_type, std::shared_ptr<const lease> run_lease,
+              std::unique_ptr<tenure> rules) noexcept;
+  ~life_driver();
+
+  // --- from any thread ---
+
+  /// Queues the order. `now` takes effect after the current message, and `without_waiting` as soon as the actor would
+  /// have to wait for a coroutine.
+  void order_stop(stop_order order);
+  /// After `times.patient_until`, stops the actor if all its coroutines have stalled.
+  void stop_when_stalled(const stop_schedule& times);
+  /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run.
+  void give_up();
+  [[nodiscard]] bool must_stop_now() const noexcept { return must_stop_now_.load(std::memory_order_relaxed); }
+  /// True for singletons, entities and their children.
+  [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
+  [[nodiscard]] cell* parent() const noexcept { return parent_.get(); }
+  [[nodiscard]] std::uint64_t parent_generation() const noexcept { return parent_generation_; }
+  /// True if the instance that has spawned this actor, or an ancestor, has been replaced. Its name is then free.
+  [[nodiscard]] bool is_superseded() const noexcept;
+
+  // --- from the actor's turns ---
+
+  /// Others may read it after the actor's end.
+  [[nodiscard]] const life_cycle& cycle() const noexcept { return cycle_; }
+  void quit() noexcept { apply(life_event::quit); }
+  void handle_order(stop_order order);
+  /// Returns false if the timer is the instance's.
+  [[nodiscard]] bool try_end_backoff(std::uint64_t timer_number) noexcept;
+
+  /// True if `advance` has nothing to do.
+  [[nodiscard]] bool is_steady() const noexcept { return cycle_.takes_messages() && !must_stop_now() && !is_leased(); }
+  enum class step : std::uint8_t { none, started, ended };
+  /// Starts or stops an instance if that is due. After `ended` the cell may be gone.
+  [[nodiscard]] step advance() noexcept;
+  /// Delivers, holds or discards an envelope.
+  void handle(std::unique_ptr<envelope> item) noexcept;
+  /// Returns whether the instance has got the call.
+  bool call_on_drained() noexcept;
+  /// The actor has nothing left in its mailbox. Returns true if it stops therefore.
+  [[nodiscard]] bool stops_when_idle() noexcept { return tenure_ && try_wind_up(); }
+
+ private:
+  void apply(life_event event) noexcept { cycle_ = cycle_.after(event); }
+  [[nodiscard]] bool has_lost_lease() const;
+  [[nodiscard]] bool may_renew() const;
+  [[nodiscard]] bool try_wind_up() noexcept;
+  /// Takes the envelope unless it is to be delivered now.
+  [[nodiscard]] bool try_set_aside(std::unique_ptr<envelope>& item) noexcept;
+  void discard_held() noexcept;
+
+  /// Calls `function`, and resumes the coroutines that it has woken. If one of them throws, logs the failure and
+  /// restarts or stops the actor. `operation` says for the log what the actor does; it need not be a message.
+  template <typename Function>
+  void run_supervised(const message_type& operation, Function&& function) noexcept;
+  /// One attempt of `run_supervised`. Returns true after an exception that the coroutines have survived.
+  template <typename Function>
+  [[nodiscard]] bool is_interrupted(const message_type* operation, Function&& function) noexcept;
+  void recover(const message_type& operation) noexcept;
+  void resume_coroutines(const message_type*& operation);
+  void reset_work() noexcept;
+  /// Returns true if the actor's coroutines run on.
+  [[nodiscard]] bool handle_failure(const message_type& operation, std::string_view cause);
+
+  void start() noexcept;
+  /// After a restart, a retirement or a renewal.
+  void make_way(life_event event) noexcept;
+  void begin_stop() noexcept;
+  void report_lost_coroutines(std::size_t count) const noexcept;
+  /// Returns false if the actor is renewed instead.
+  [[nodiscard]] bool try_end() noexcept;
+
+  cell& owner_;
+  const boost::intrusive_ptr<cell> parent_;
+  const std::uint64_t parent_generation_;
+  const std::shared_ptr<const lease> lease_;  // children share their parent's
+  const std::unique_ptr<tenure> tenure_;
+  const std::string_view actor_type_;
+  life_cycle cycle_;
+  std::atomic<bool> must_stop_now_{false};  // the order `now` is on its way
+  supervisor supervisor_;
+  timer_key backoff_timer_{};
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "muster/actor/mailbox.hpp"
+
+namespace muster::actor_kernel {
+
+/// Whether a signal passes the envelopes that wait for the actor's coroutines.
+enum class lane : bool { in_order, overtakes };
+
+/// A signal that calls `function(cell&)` in the actor's turn.
+template <typename Function>
+[[nodiscard]] std::unique_ptr<envelope> make_signal(lane taken, Function function) {
+  class signal final : public envelope {
+   public:
+    signal(lane own_lane, Function&& action) noexcept : lane_{own_lane}, function_{std::move(action)} {}
+    void deliver(cell& to) override { function_(to); }
+    [[nodiscard]] bool overtakes(const cell&) const noexcept override { return lane_ == lane::overtakes; }
+
+   private:
+    const lane lane_;
+    Function function_;
+  };
+  return std::unique_ptr<envelope>{new signal{taken, std::move(function)}};
+}
+
+}  // namespace muster::actor_kernel

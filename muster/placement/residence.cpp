@@ -1,0 +1,89 @@
+#include "muster/placement/residence.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/actor/coroutine_set.hpp"
+#include "muster/actor/kernel/signal.hpp"
+
+namespace muster::placement {
+namespace {
+
+/// False for a message that is meant for one instance, or that this one has just decoded.
+bool can_follow(const actor_kernel::envelope& item) {
+  return item.outlives_instance && (item.is_encoded || dynamic_cast<const erased_message*>(&item) != nullptr);
+}
+
+}  // namespace
+
+void residence::advance(actor_kernel::cell& actor, stage next) {
+  using namespace actor_kernel;
+  if (next <= current() || stage_.exchange(next) != stage::stays) return;
+  actor.signal(make_signal(lane::in_order, [this](cell& leaving) {
+    winds_down_ = true;
+    // A backoff may be long.
+    if (leaving.life().cycle().stage < life_stage::loading) leaving.life().handle_order(stop_order::drained);
+  }));
+}
+
+residence::verdict residence::judge(actor_kernel::cell& actor, const actor_kernel::envelope& item) {
+  // Timers and messages to itself could keep the actor busy for ever.
+  if (!item.outlives_instance) return winds_down_ ? verdict::hold : verdict::begin;
+  const stage now = current();
+  if (now >= stage::hands_over && can_follow(item)) {
+    handle_progress(actor);
+    if (!is_needed(served_ask_.get())) {
+      served_ask_ = is_needed(item.request.get()) ? item.request : nullptr;
+      return served_ask_ ? verdict::release : verdict::hold;
+    }
+    if (item.request == served_ask_) served_ask_ = nullptr;
+  }
+  if (now >= stage::moves) last_begun_at_.store(actor.now(), std::memory_order_relaxed);
+  return verdict::begin;
+}
+
+bool residence::is_needed(const actor_kernel::request_record* request) const noexcept {
+  return request != nullptr && current() != stage::closes && needed_depth() != 0 && request->depth >= needed_depth();
+}
+
+void residence::handle_begun(actor_kernel::cell& actor) {
+  served_generations_ = actor.instance().generation() + 1;
+  // A shallow message may have come along with a deep ask. If it kept `needed_depth` from rising, a steady stream of
+  // such pairs would keep the actor from ever moving.
+  std::uint8_t& depth = actor.work().ask_depth;
+  depth = std::max(depth, actor_kernel::deeper_than(needed_depth()));
+}
+
+void residence::handle_progress(actor_kernel::cell& actor) {
+  if (!winds_down_ && current() < stage::hands_over) return;
+  // An actor whose requests do not interleave would serve no ask before its coroutine has ended anyway.
+  const actor_kernel::coroutine_set* const open = actor.instance().used_coroutines();
+  needed_depth_ = open != nullptr && open->interleaves() ? open->ask_depth_min() : 0;
+}
+
+bool residence::renews(const actor_kernel::cell& actor) const noexcept {
+  using namespace actor_kernel;
+  if (current() >= stage::hands_over) return false;
+  const life_cycle& cycle = actor.life().cycle();
+  if (cycle.act != last_act::quit) return winds_down_ && cycle.order == stop_order::none && cycle.act == last_act::none;
+  // An instance that ends before its first message would never empty the mailbox.
+  return kind_ == layout::entities && served_generations_ > actor.instance().generation();
+}
+
+void residence::take_leftover(std::unique_ptr<actor_kernel::envelope>& item) noexcept {
+  if (current() < stage::moves || !can_follow(*item)) return;
+  if (dynamic_cast<erased_message*>(item.get()) == nullptr) {
+    std::unique_ptr<actor_kernel::undecoded_message> arrived{
+        static_cast<actor_kernel::undecoded_message*>(item.release())};
+    const actor_kernel::message_type& type = *arrived->type();
+    item = std::make_unique<routed_bytes>(std::move(arrived), type);
+  }
+  try {
+    bytes encoded = static_cast<erased_message&>(*item).to_bytes();
+    leftovers_.push_back({erased_message_ptr{static_cast<erased_message*>(item.release())}, std::move(encoded)});
+  } catch (...) {
+    // Its codec has thrown, so it stays a dead letter.
+  }
+}
+
+}  // namespace muster::placement
