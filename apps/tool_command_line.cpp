@@ -99,6 +99,7 @@ std::unique_ptr<verb_parser> command_tree() {
       .add("events", declare_events)
       .add("nodes", declare_operate)
       .add("replicas", declare_operate)
+      .add("backup", declare_operate)
       .add("ping", declare_ping)
       .add("db", declare_db);
   command_group{*muster, "Learn about muster"}

@@ -1,6 +1,7 @@
 #include "apps/commands/agent_client.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <boost/json/parse.hpp>
@@ -18,6 +19,7 @@
 #include "muster/config/number_text.hpp"
 #include "muster/curl/http_client.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
+#include "muster/grid/front_end/root_token.hpp"
 #include "muster/grid/registry/release.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
@@ -84,13 +86,17 @@ result<api::response> agent_client::greet() {
   if (!answer) return answer;
   const auto local_port = loopback_port_of(url_);
   if (local_port && token_.empty() && login_.empty()) {
-    token_ = read_local_token(member_of_answer(*answer, "token_file"), *local_port);
+    std::filesystem::path file = member_of_answer(*answer, "token_file");
+    token_ = read_local_token(file, *local_port);
     // The token may have been removed from the grid. The command then goes on without one.
     if (const auto as_owner = token_.empty() ? answer : call(question); as_owner && as_owner->status == 200) {
       answer = as_owner;
     } else {
       token_.clear();
     }
+    if (token_.empty()) root_token_ = read_local_token(file.replace_filename(front_end::root_token_name), *local_port);
+    if (answer->status == 401 && !root_token_.empty()) answer = call(question);
+    if (!answer) return answer;
   }
   peer_ = {.replica = member_of_answer(*answer, "replica"),
            .master = member_of_answer(*answer, "master"),
@@ -112,6 +118,9 @@ result<api::response> agent_client::call(const api::request& asked) const {
                           .timeout = timeout_of(asked),
                           .tls = {.ca_file = authority_file_}};
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
+  if (!root_token_.empty() && api::needs_of(asked).admits_root) {
+    request.headers["Authorization"] = "Bearer " + root_token_;
+  }
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
   if (request.timeout == agent_rollout_timeout) request.interruption = silence_.get_token();
   auto answer = curl::call_url(request);

@@ -42,7 +42,8 @@ class agent_client {
   std::string url_;
   std::string authority_file_;
   std::string token_;
-  std::string login_;  ///< in Base64; it wins over the token
+  std::string root_token_;  ///< set only if there is neither a token nor a login
+  std::string login_;       ///< in Base64; it wins over the token
   greeting peer_;
   std::stop_source silence_;
 };

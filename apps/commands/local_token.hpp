@@ -5,9 +5,9 @@
 
 namespace muster::apps {
 
-/// Reads the grid's first token from `file`, which the program that listens at `port` of loopback has named. Any user
+/// Reads a token from `file`, which the program that listens at `port` of loopback has named. Any user
 /// can listen there, so the result is empty unless all of this holds:
-/// - The path is absolute, and leads to a plain file named `admin-token`.
+/// - The path is absolute, and leads to a plain file named `admin-token` or `root-token`.
 /// - The file belongs to this process's user, or that user is root.
 /// - Only the file's owner or root listens at the port.
 [[nodiscard]] std::string read_local_token(const std::string& file, std::int64_t port);

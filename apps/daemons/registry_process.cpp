@@ -24,6 +24,7 @@
 #include "muster/grid/ice/trust/peer.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/replication/store/backup_folder.hpp"
 #include "muster/grid/replication/store/undecided_tails.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -176,6 +177,12 @@ result<std::vector<std::string>> replica_storage::find_undecided() {
   return os::find_undecided_tails(directory.path());
 }
 
+result<std::string> replica_storage::save_database(const registry::backup& data) {
+  return save_beside_database(directory, settings, data);
+}
+
+void replica_storage::mark_outdated(bool is_outdated) { os::mark_outdated(directory.path(), is_outdated); }
+
 // --- The core ---
 
 result<void> replica_core::open(std::function<void()> on_ready, const own_node& node) {
@@ -282,9 +289,17 @@ void replica_core::open_administration() {
 }
 
 api::backend replica_core::backend_on(executor& door) const {
-  return {settings_,       *service_,         door,
-          administration_, os::wall_clock_ms, std::bind_front(audit::read_event_page, storage_.directory.path()),
-          setup_.metrics};
+  return {settings_,
+          *service_,
+          door,
+          administration_,
+          os::wall_clock_ms,
+          std::bind_front(audit::read_event_page, storage_.directory.path()),
+          setup_.metrics,
+          [this] {
+            os::mark_backed_up(storage_.directory.path());
+            setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_.directory.path()));
+          }};
 }
 
 result<void> replica_core::add_servants(const ice::servant_context& adapters) {
@@ -435,7 +450,8 @@ result<void> registry_process::open_storage() {
     return fail(cause.code, "IceGrid.Registry.LMDB.Path={}: {}", setup_.settings.database.path, cause.message);
   }
   if (auto held = hold_clients_for_icegrid(*directory); !held) return held;
-  auto store = open_replica_database(storage_.emplace(*std::move(directory)).directory, setup_.settings, setup_.log);
+  auto store = open_replica_database(storage_.emplace(*std::move(directory), setup_.settings).directory,
+                                     setup_.settings, setup_.log);
   if (!store) return fail(std::move(store).error());
   storage_->store = *std::move(store);
   return {};
@@ -472,7 +488,10 @@ void registry_process::start() {
   front_ends_->start();
   condition_.emplace(
       probes::condition_watch::subjects{
-          {storage_->directory.path()}, setup_.certificate, [this] { return map_warning(); }},
+          {storage_->directory.path()},
+          setup_.certificate,
+          [this] { return map_warning(); },
+          [this] { setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_->directory.path())); }},
       std::bind_front(&registry::service::set_condition, &service));
 }
 

@@ -75,13 +75,17 @@ struct replica_setup {
 
 /// A replica's locked directory, and the database in it.
 struct replica_storage final : registry::diverged_tail_files {
-  explicit replica_storage(os::data_directory locked) : directory{std::move(locked)} {}
+  replica_storage(os::data_directory locked, const config::registry_settings& own)
+      : directory{std::move(locked)}, settings{own} {}
 
   /// A replica drops the tail of its replication log if the master lacks those changes. This saves it as a file.
   result<std::string> save(const replication::save_tail& tail) override;
   result<std::vector<std::string>> find_undecided() override;
+  result<std::string> save_database(const registry::backup& data) override;
+  void mark_outdated(bool is_outdated) override;
 
   os::data_directory directory;
+  const config::registry_settings& settings;
   std::unique_ptr<os::lmdb_store> store;
 };
 

@@ -3,8 +3,11 @@
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/replication/store/backup_folder.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/grid/replication/store/damaged_database.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
+#include "muster/os/file.hpp"
 
 namespace muster::apps {
 namespace {
@@ -93,6 +96,26 @@ result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_dir
   if (!store) return store;
   if (auto marked = mark_if_copy(**store, settings, log); !marked) return fail(std::move(marked).error());
   return store;
+}
+
+result<std::string> save_beside_database(const os::data_directory& directory, const config::registry_settings& settings,
+                                         const registry::backup& data) {
+  std::filesystem::path folder;
+  std::error_code ignored;
+  for (int number = 1; folder.empty() || std::filesystem::exists(folder, ignored); ++number) {
+    folder = std::filesystem::absolute(directory.path(), ignored) / fmt::format("before-rejoin-{}", number);
+  }
+  const auto revocations = os::read_file(directory.path() / os::revocations_file, std::size_t{1} << 20U);
+  const os::backup_heading heading{encode(data.meta), settings.instance_name, revocations.value_or(bytes{}),
+                                   settings.database.map_bytes_max};
+  const auto size = os::write_backup(folder, heading, [&](const auto& take) {
+    result<void> outcome;
+    catalog::row_cursor rows{data.state};
+    for (auto row = rows.next(); row && outcome; row = rows.next())
+      outcome = take(row->table, row->key, row->value.value());
+    return outcome;
+  });
+  return size.map([&](std::uint64_t) { return folder.string(); });
 }
 
 result<registry::kept_file> open_kept_file(const os::data_directory& directory, const char* name, event_log& log) {

@@ -5,6 +5,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
+#include "muster/grid/registry/backup.hpp"
 #include "muster/grid/registry/kept_file.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
 
@@ -16,6 +17,11 @@ namespace muster::apps {
 [[nodiscard]] result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_directory& directory,
                                                                             const config::registry_settings& settings,
                                                                             event_log& log);
+
+/// Writes a backup into a new folder `before-rejoin-N` of the directory, and returns its path.
+[[nodiscard]] result<std::string> save_beside_database(const os::data_directory& directory,
+                                                       const config::registry_settings& settings,
+                                                       const registry::backup& data);
 
 /// A file that cannot be read costs only the memory of missing agents, so it does not keep the replica from starting.
 /// The replica then leaves it alone, because the next start may be able to read it.

@@ -101,6 +101,37 @@ paths:
       parameters:
         - $ref: "#/components/parameters/force"
       responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/replicas/{name}/rejoin:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: rejoinReplica
+      summary: Make a replica save its data, and copy the master's
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/backups/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: beginBackup
+      summary: For `muster backup`, keep the present data under an id that the caller chooses
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/stale"
+      responses: {"200": {$ref: "#/components/responses/Internal"}, default: {$ref: "#/components/responses/Error"}}
+    get:
+      operationId: readBackup
+      summary: The next part of that data
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/stale"
+      responses: {"200": {$ref: "#/components/responses/Internal"}, default: {$ref: "#/components/responses/Error"}}
+    delete:
+      operationId: endBackup
+      summary: Forget that data
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/saved"
+      responses: {"200": {$ref: "#/components/responses/Internal"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/takeover/pause:
     post:
       operationId: pauseTakeover
@@ -360,6 +391,13 @@ paths:
         - $ref: "#/components/parameters/if-tag"
       requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
       responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/changes/batch:
+    post:
+      operationId: applyChanges
+      summary: For `muster backup restore`, make up to 500 such changes
+      x-right: admin
+      requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
+      responses: {"200": {$ref: "#/components/responses/Internal"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/groups:
     get:
       operationId: listGroups
@@ -501,6 +539,8 @@ components:
     delay:
       {name: delay, in: query, schema: {type: string},
        description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
+    stale: {name: stale, in: query, schema: {type: boolean}, description: Any replica may answer}
+    saved: {name: saved, in: query, schema: {type: boolean}, description: The caller has stored the backup}
     force:
       {name: force, in: query, schema: {type: boolean},
        description: "Even if a drain leaves a replica group or a deployed service without a member,
@@ -701,6 +741,9 @@ components:
     Templates:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Templates"}}}
+    Internal:
+      description: An object that only Muster's commands read
+      content: {application/json: {schema: {type: object}}}
     Applied:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Applied"}}}

@@ -211,7 +211,7 @@ void turn_threads::work() noexcept {
     // A pool without an idle thread must read too, or its node would miss probes.
     if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
     schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
-    if (std::exchange(self.lent_while_computing, false)) --computing_lenders_;
+    if (std::exchange(self.lent_while_computing, false)) --lending_.computing_lenders;
     if (successor != nullptr && chain_length < turn_chain::length_max) {
       schedule_.push_next(*successor);
     } else if (successor != nullptr) {
@@ -336,11 +336,11 @@ instant turn_threads::check_threads() {
   std::unique_lock lock{mutex_};
   const instant now = os::now();
   if (!schedule_.lacks_slots()) {
-    checks_without_new_turn_ = 0;
-  } else if (now >= next_check_) {
-    if (lend_slots(lock)) quick_checks_left_ = quick_checks;
-    next_check_ = now + (quick_checks_left_ > 0 ? quick_check_interval : check_interval);
-    quick_checks_left_ = std::max(0, quick_checks_left_ - 1);
+    lending_.checks_without_new_turn = 0;
+  } else if (now >= lending_.next_check) {
+    if (lend_slots(lock)) lending_.quick_checks_left = quick_checks;
+    lending_.next_check = now + (lending_.quick_checks_left > 0 ? quick_check_interval : check_interval);
+    lending_.quick_checks_left = std::max(0, lending_.quick_checks_left - 1);
   }
   if (schedule_.lacks_threads()) {
     const bool has_started = start_thread(lock);
@@ -348,7 +348,7 @@ instant turn_threads::check_threads() {
     return has_started ? now : now + check_interval;
   }
   monitor_state_ = schedule_.lacks_slots() ? monitor_state::check_scheduled : monitor_state::idle;
-  return monitor_state_ == monitor_state::idle ? instant_never : next_check_;
+  return monitor_state_ == monitor_state::idle ? instant_never : lending_.next_check;
 }
 
 bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
@@ -365,8 +365,8 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     }
   }
   const bool no_turn_started =
-      std::exchange(shared_turns_at_last_check_, schedule_.started_shared()) == schedule_.started_shared();
-  checks_without_new_turn_ = no_turn_started ? checks_without_new_turn_ + 1 : 0;
+      std::exchange(lending_.shared_turns_at_last_check, schedule_.started_shared()) == schedule_.started_shared();
+  lending_.checks_without_new_turn = no_turn_started ? lending_.checks_without_new_turn + 1 : 0;
   if (long_turns.empty()) return false;
 
   lock.unlock();
@@ -381,10 +381,10 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
     if (!match->is_blocked) {
       // This turn is computing. The more such turns have already lent their slots, the longer it keeps its own.
-      if (checks_without_new_turn_ < checks_without_new_turn_max * (1 + computing_lenders_)) continue;
-      checks_without_new_turn_ = 0;
+      if (lending_.checks_without_new_turn < checks_without_new_turn_max * (1 + lending_.computing_lenders)) continue;
+      lending_.checks_without_new_turn = 0;
       candidate->lent_while_computing = true;
-      ++computing_lenders_;
+      ++lending_.computing_lenders;
     }
     candidate->current_slot = slot::lent;
     schedule_.lend();

@@ -90,8 +90,16 @@ class turn_threads {
     worker* next_idle{nullptr};
     thread_parker parker{};
   };
-  /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check_`, or as soon as it can.
+  /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check`, or as soon as it can.
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
+  /// What `check_threads` remembers.
+  struct lending {
+    instant next_check{};
+    int quick_checks_left{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
+    std::uint64_t shared_turns_at_last_check{0};
+    std::size_t checks_without_new_turn{0};
+    std::size_t computing_lenders{0};  // the number of workers with `lent_while_computing` set
+  };
   /// Wakes an idle thread, if any was chosen. It may be called after unlocking, even if the pool is gone by then.
   struct wake_up {
     const thread_parker* parker{nullptr};
@@ -145,11 +153,7 @@ class turn_threads {
   actor_kernel::blocking_pace blocking_pace_;
   bool is_napping_{false};  // a thread will look at the schedule soon, even if it is not woken
   monitor_state monitor_state_{monitor_state::idle};
-  instant next_check_{};
-  int quick_checks_left_{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
-  std::uint64_t shared_turns_at_last_check_{0};
-  std::size_t checks_without_new_turn_{0};
-  std::size_t computing_lenders_{0};  // the number of workers with `lent_while_computing` set
+  lending lending_;
   bool is_stopping_{false};
   std::condition_variable became_idle_;
 

@@ -264,6 +264,11 @@ void dispatcher::finish(state& locked, message_queue& queue, message_queue::iter
 
 void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
   const instant now = setup_.kernel->executor().now();
+  // A move that is under way will end, however long a handler or a backlog takes.
+  if (!queue.empty() && now >= queue.front().deadline && locked.table.keeper_of(queue.front().to->hashed_key())) {
+    for (waiting_message& entry : queue)
+      entry.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
+  }
   while (!queue.empty()) {
     waiting_message& first = queue.front();
     attempt outcome;

@@ -23,7 +23,7 @@ struct placement_options {
   /// entity may use at most half of this limit.
   std::size_t waiting_max{10'000};
   std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on those messages' encoded size
-  /// A message that has waited this long becomes a dead letter.
+  /// A message that has waited this long becomes a dead letter, unless its actor is still leaving a node.
   duration waiting_timeout{std::chrono::seconds{30}};
   /// How long a move waits for each coroutine. Also how long the actors of a node that leaves may handle their queued
   /// messages, if no other host takes those.

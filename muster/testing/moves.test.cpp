@@ -120,6 +120,16 @@ TEST_P(a_move, to_a_new_node_cuts_off_no_transfer) {
   EXPECT_GT(count_on("b", 3000), 1000U);
 }
 
+TEST_P(a_move, that_outlasts_the_waiting_timeout_drops_no_message) {
+  start({"a"}, {.waiting_timeout = 1s});
+  for (int key = 0; key < 20; ++key) tell(key, {4s});
+  nodes_->add("b");
+  nodes_->advance(1s);
+  for (int key = 0; key < 20; ++key) tell(key, {});
+  nodes_->advance(5s);
+  EXPECT_EQ(books_.finished, 40);
+}
+
 TEST_P(a_move, from_a_node_that_leaves_cuts_off_no_transfer) {
   start({"a", "b"});
   begin_transfers(3000);

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/grid/catalog/transfer/restore_plan.hpp"
 #include "muster/grid/registry/import_commit.hpp"
 
 namespace muster::sim::grid {
@@ -166,9 +167,55 @@ void administrator::revoke(machine& server, const std::string& name, std::option
 void administrator::back_up(const machine& server) {
   if (!serves(server) || server.replica()->is_blocked() || server.disk.database.provenance != provenance::grid) return;
   run_.say(server.name(), "** is backed up");
-  backups_.push_back(server.disk.database);
+  keep_backup(server.disk.database, server.state()->view.state);
+}
+
+void administrator::keep_backup(database saved, catalog::state content) {
+  backups_.push_back(std::move(saved));
   if (backups_.size() > 2) backups_.pop_front();
-  exported_ = server.state()->view.state;
+  exported_ = std::move(content);
+}
+
+void administrator::save_backup(const machine& master) {
+  registry::take_backup(
+      master.replica()->service(), /*may_be_stale=*/false, [this, &master](const result<registry::backup>& taken) {
+        if (!taken || master.disk.database.provenance != provenance::grid) return;
+        run_.say(master.name(), "** has sent a backup");
+        replication::commit all;
+        all.meta = encode(taken->meta);
+        registry::row_stream rows{taken->state};
+        const auto read =
+            registry::read_row_stream([&] { return rows.next(1 + run_.random.below(2000)); },
+                                      [&](std::uint8_t table, std::uint64_t key, byte_view value) {
+                                        all.rows.push_back({table, key, bytes{value.begin(), value.end()}});
+                                        return result<void>{};
+                                      });
+        replication::testing::memory_store store;
+        if (!read || !store.commit(std::move(all))) return run_.report_violation("a backup cannot be read");
+        database saved = master.disk.database;
+        saved.content = store.live_copy;
+        saved.programs = versions_in(taken->state);
+        keep_backup(std::move(saved), taken->state);
+      });
+}
+
+void administrator::restore_running(machine& master) {
+  const auto steps = transfer::plan_restore(master.state()->view.state, exported_);
+  run_.say(master.name(), "** restores a backup: {}", steps ? "yes" : steps.error().message);
+  const versions saved = versions_in(exported_);
+  for (const auto& step : steps.value_or(std::vector<transfer::restore_step>{})) {
+    if (!ledger_.applications.contains(step.subject)) continue;  // another workload owns it
+    ledger::copies wanted;
+    for (const auto* one : grid_.agents()) {
+      const version number = version_in(saved, program{step.subject, one->index()}.id());
+      if (number == 0 || one->is_retired) continue;
+      // The checker orders deployments by their versions, so a program that changes gets a new one.
+      const auto& before = ledger_.applications.at(step.subject);
+      wanted[one->index()] =
+          before.contains(one->index()) && before.at(one->index()) == number ? number : ++ledger_.last_version;
+    }
+    deploy(master, step.subject, wanted);
+  }
 }
 
 // --- Procedures ---
@@ -253,19 +300,42 @@ void administrator::restart_with_force(machine& server) {
 void administrator::copy_from(const std::string& source, machine& slave) {
   stop(slave);
   then([=, this, &slave] {
-    // The copy gives up what only this replica has.
-    slave.disk.database.provenance = provenance::accident;
-    ledger_.note_lost_database(grid_);
-    for (const auto* server : grid_.all) {
-      if (server->state() && server->state()->accepts_changes) ledger_.give_up_all_but(server->disk.database.programs);
-    }
+    note_replaced_database(slave);
     slave.start({.initdb_from_replica = source});
   });
   await([&slave] { return serves(slave) || !slave.failure().empty(); }, seconds{20});
   then([&slave] { slave.start(); });
 }
 
+void administrator::note_replaced_database(machine& slave) {
+  // The copy gives up what only this replica has.
+  slave.disk.database.provenance = provenance::accident;
+  ledger_.note_lost_database(grid_);
+  for (const auto* server : grid_.all) {
+    if (server != &slave && server->state() && server->state()->accepts_changes) {
+      ledger_.give_up_all_but(server->disk.database.programs);
+    }
+  }
+}
+
+void administrator::rejoin(machine& slave) {
+  const auto is_open = std::make_shared<bool>(false);
+  then([=, this, &slave] {
+    auto* asked = run_.random.chance(1, 3) ? &slave : find_master();
+    if (asked == nullptr || !serves(*asked)) return;
+    run_.say(asked->name(), "** lets {} rejoin", slave.name());
+    note_replaced_database(slave);
+    *is_open = true;
+    asked->replica()->service().roles().rejoin(slave.replica_name, [=, this, &slave](const auto& outcome) {
+      run_.say(slave.name(), "** has rejoined: {}", outcome ? "yes" : outcome.error().message);
+      *is_open = false;
+    });
+  });
+  await([is_open] { return !*is_open; });
+}
+
 void administrator::copy_master(machine& slave) {
+  if (serves(slave) && run_.random.chance(3, 4)) return rejoin(slave);
   // `Master` stands for whichever replica has the role, but no replica copies from its own name.
   const std::string role{config::master_replica_name};
   if (slave.replica_name != role) return copy_from(role, slave);

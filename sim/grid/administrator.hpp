@@ -37,6 +37,10 @@ class administrator {
   void revoke(machine& server, const std::string& name, std::optional<std::int64_t> until_ms = {});
   /// Also exports the data.
   void back_up(const machine& server);
+  /// `muster backup save`.
+  void save_backup(const machine& master);
+  /// `muster backup restore`, of the last backup.
+  void restore_running(machine& master);
   /// The latest backups, the oldest first.
   [[nodiscard]] const std::deque<database>& backups() const noexcept { return backups_; }
 
@@ -48,6 +52,7 @@ class administrator {
   void restart_under_own_name(machine& server);
   void restart_with_force(machine& server);
   void copy_from(const std::string& source, machine& slave);
+  /// By `muster replicas rejoin`, or by a restart.
   void copy_master(machine& slave);
   /// Goes back to a backup, on this machine.
   void restore(machine& server);
@@ -66,6 +71,9 @@ class administrator {
   void stop(machine& one);
   void await_serving(machine& server);
   void pause_takeover(bool pauses);
+  void rejoin(machine& slave);
+  void note_replaced_database(machine& slave);
+  void keep_backup(database saved, catalog::state content);
   void copy_to_slaves(const machine& master);
 
   site& grid_;

@@ -155,7 +155,8 @@ bool remedies::follow(const problems::problem& shown, machine& reporter, machine
 bool remedies::mend_replica(machine& replica, std::string_view advice, machine* master) {
   if (master != nullptr && master->state()->serial == replication::serial{0} && mentions(advice, "has lost its data")) {
     admin_.copy_from(replica.replica_name, *master);
-  } else if (master != nullptr && master != &replica && mentions(advice, "--initdb-from-replica")) {
+  } else if (master != nullptr && master != &replica &&
+             (mentions(advice, "replicas rejoin") || mentions(advice, "--initdb-from-replica"))) {
     admin_.copy_master(replica);
   } else if (master == nullptr && !run_.has_arbiter && replica.state() &&
              replica.state()->phase == replication::phase::stepped_down && mentions(advice, "--force")) {

@@ -90,6 +90,8 @@ void workload::begin_procedure() {
     case 2:
       if (run_.random.chance(1, 2)) admin_.back_up(*master);
       return is_bold_ ? admin_.import(*master, /*into_new_directory=*/run_.random.chance(2, 3)) : void();
+    case 3: return admin_.save_backup(*master);
+    case 4: return master->disk.database.provenance != provenance::snapshot ? admin_.restore_running(*master) : void();
     default: return;
   }
 }

@@ -51,6 +51,9 @@ struct brief_visitor {
   std::string operator()(const snapshot_received& message) const {
     return fmt::format("received {:x} {}", message.session, message.next_index);
   }
+  std::string operator()(const rejoin& message) const {
+    return fmt::format("rejoin {}: {}", static_cast<int>(message.reached), message.text);
+  }
   std::string operator()(const closed& message) const {
     return fmt::format("closed {:x} {}: {}", message.session, to_string(message.reason), message.message);
   }

@@ -446,7 +446,7 @@ class BackupTest(unittest.TestCase):
             slave.start(wait=False)
             slave.wait_phase("refused").wait_accepting()
             for replica in (master, slave):
-                replica.wait_log("--initdb-from-replica")
+                replica.wait_log("muster replicas rejoin")
             self.assertEqual(object_names(slave), {"lost", "lost as well"})
 
     def test_backup_and_restore_overwrite_nothing(self):

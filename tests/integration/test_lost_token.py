@@ -73,10 +73,34 @@ class LostTokenTest(unittest.TestCase):
         master, slave = self.found_grid()
         kept = master.muster("token", "create", "deployer", "--right", "admin").split()[0]
         self.lose(master)
-        self.assertIn("token", slave.muster("replicas", "promote", "b", status=1))
+        self.assertEqual(slave.request("POST", "/api/v1/replicas/b/promote")[0], 401)
         wait_until(lambda: "no_master" in slave.muster("status"), "the slave has noticed the loss")
         slave.muster("replicas", "promote", "b", token=kept)
         self.assert_no_program_has_stopped(slave)
+
+    def test_root_on_a_server_promotes_it_and_makes_a_token(self) -> None:
+        master, slave = self.found_grid()
+        self.lose(master)
+        wait_until(lambda: "no_master" in slave.muster("status"), "the slave has noticed the loss")
+        slave.muster("replicas", "promote", "b")
+        token = slave.muster("token", "create", "operator", "--right", "admin").strip()
+        self.assertIn("token", slave.muster("token", "remove", "admin", status=1))
+        slave.muster("token", "remove", "admin", token=token)
+        wait_until(lambda: slave.muster("events").count("root@b") == 2, "the event log shows both uses")
+        self.assert_no_program_has_stopped(slave)
+
+    def test_the_secret_of_root_counts_only_at_its_own_server_and_not_after_a_revocation(self) -> None:
+        master, slave = self.found_grid()
+        slave.muster("token", "create", "through-a-slave")
+        wait_until(lambda: "root@b" in master.muster("events"), "the master's event log shows the use")
+        file = Path(slave.data, "root-token")
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        secret = {"Authorization": "Bearer " + file.read_text().strip()}
+        self.assertEqual(master.request("POST", "/api/v1/tokens/x", **secret)[0], 401)
+        self.assertEqual(slave.request("POST", "/api/v1/tokens/x", Via="proxy", **secret)[0], 401)
+        master.muster("nodes", "revoke", "b")
+        wait_until(lambda: "revoked" in slave.muster("token", "create", "x", status=1), "b knows why it is refused")
+        self.assertIn("revoked", slave.muster("replicas", "promote", "b", "--force", status=1))
 
     def test_an_agent_with_a_configuration_file_takes_the_rescue_token_in_a_reload(self) -> None:
         master, slave = self.found_grid()

@@ -93,7 +93,7 @@ class MissingReplicaTest(OperatorTest):
             other.replicas[0].stop()
             for replica in ("Master", "slave1"):
                 problems = self.wait_problems("replica_refused foreign", replica=replica)
-                self.assertIn("--initdb-from-replica", problems["replica_refused foreign"])
+                self.assertIn("muster replicas rejoin", problems["replica_refused foreign"])
 
     def test_a_second_node_under_a_live_name_is_a_problem(self):
         self.start_grid()

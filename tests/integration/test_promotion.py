@@ -258,7 +258,7 @@ class PromotionTest(unittest.TestCase):
             foreign_slave.stop()
             foreign_slave.start(wait=False, **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
             foreign_slave.wait_phase("refused").wait_accepting()
-            foreign_slave.wait_log("--initdb-from-replica")
+            foreign_slave.wait_log("muster replicas rejoin")
             wait_until(lambda: "slave2" in self.old.log(), "the master's log names the refused slave")
             self.assertEqual(object_names(foreign_slave), ["of-another-grid"])
 

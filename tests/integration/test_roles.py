@@ -147,9 +147,9 @@ class TwoMastersTest(unittest.TestCase):
         outdated.start("--force", **{"Ice.Default.Locator": grid.locator})
         add(outdated, "forced")
         up_to_date.wait_phase("refused")
-        self.assertIn("--initdb-from-replica", up_to_date.health()["trouble"])
+        self.assertIn("muster replicas rejoin", up_to_date.health()["trouble"])
         for replica in (up_to_date, outdated):
-            replica.wait_log("--initdb-from-replica")
+            replica.wait_log("muster replicas rejoin")
         self.assertIn("event=slave_refused replica=slave1", outdated.log())
         self.assertEqual(object_names(up_to_date), {"kept", "acknowledged", "after"})
         self.assertEqual(glob.glob(f"{up_to_date.database}/diverged-*"), [])

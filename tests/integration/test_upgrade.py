@@ -177,6 +177,13 @@ class RegistryTest(unittest.TestCase):
         return [self.run_admin(replica, command) for command in
                 (*(f"object describe {name}" for name in names), "application describe Shop", "adapter list")]
 
+    def test_an_old_slave_gets_no_order_to_rejoin(self):
+        master = self.start("Master", MUSTER)
+        self.start("slave1", self.released)
+        wait_active_slaves(master, 1)
+        refusal = muster("replicas", "rejoin", "slave1", "--locator", self.grid.locator_of(master), status=1)
+        self.assertIn("--initdb-from-replica Master", refusal)
+
     def check_replication_and_promotion(self, master_program, slave_program):
         master = self.start("Master", master_program)
         self.add_object(master, "before")

@@ -94,6 +94,7 @@ class isolated_transport final : public registry::transport {
 /// Writes no file when the replica saves a diverged tail (changes that it must drop because its master lacks them).
 class no_tail_files final : public registry::diverged_tail_files {
  public:
+  result<std::string> save_database(const registry::backup&) override { return fail(errc::unsupported, "no files"); }
   result<std::string> save(const replication::save_tail& tail) override { return tail.suggested_name; }
   result<std::vector<std::string>> find_undecided() override { return {}; }
 };

@@ -6,9 +6,11 @@
 
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/registry/database_content.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/store/backup_folder.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
@@ -29,6 +31,18 @@ os::damage_report warn_of_damage(std::string_view verb) {
     print_warning(fmt::format("muster db {}", verb),
                   damage.message + "; the copy has all data, and leaves the damaged part out");
   };
+}
+
+/// The names of the tokens in a database that no replica uses.
+std::vector<std::string> token_names_in(const std::string& database) {
+  std::vector<std::string> names;
+  auto reader = os::database_reader::open(database);
+  if (!reader) return names;
+  (void)reader->read_rows([&](std::uint8_t table, std::uint64_t, byte_view value) {
+    if (catalog::table{table} != catalog::table::tokens) return result<void>{};
+    return catalog::decode_token(value).map([&](const auto& token) { names.push_back(token.name); });
+  });
+  return names;
 }
 
 result<void> open_and_mark_for_new_term(const std::string& database) {
@@ -90,7 +104,16 @@ int run(const config::backup_database& command) {
   if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
   const auto size = os::backup_database(command.database, command.folder, warn_of_damage("backup"));
   if (!size) return fail_db_command("backup", size.error());
-  print_result(command.writes_json, {{"folder", api::to_json_text(command.folder)}, {"bytes", *size}},
+  const bool is_outdated = os::is_marked_outdated(command.database);
+  if (is_outdated) {
+    print_warning("muster db backup",
+                  "this replica is outdated or follows no master, so the backup may lack changes; `muster backup save` "
+                  "fetches the master's data");
+  } else {
+    os::mark_backed_up(command.database);
+  }
+  print_result(command.writes_json,
+               {{"folder", api::to_json_text(command.folder)}, {"bytes", *size}, {"stale", is_outdated}},
                fmt::format("{} bytes in {}\n", *size, command.folder));
   return 0;
 }
@@ -103,8 +126,16 @@ int run(const config::restore_database& command) {
     return fail_db_command("restore", marked.error());
   }
   os::set_owner(owner, command.database);
-  print_result(command.writes_json, {{"database", api::to_json_text(command.database)}, {"bytes", *size}},
-               fmt::format("{} bytes in {}; its next start as master begins a new term\n", *size, command.database));
+  const auto tokens = token_names_in(command.database);
+  auto text = fmt::format("{} bytes in {}; its next start as master begins a new term\n", *size, command.database);
+  if (!tokens.empty()) {
+    text += printable(fmt::format("these tokens are valid in it, even if you have removed them since: {}",
+                                  fmt::join(tokens, ", "))) +
+            '\n';
+  }
+  print_result(
+      command.writes_json,
+      {{"database", api::to_json_text(command.database)}, {"bytes", *size}, {"tokens", api::texts_json(tokens)}}, text);
   return 0;
 }
 

@@ -184,6 +184,15 @@ result<int> promote_replica(const command_line& line) {
   return 0;
 }
 
+result<int> rejoin_replica(const command_line& line, const api_client& registry) {
+  const auto replicas = registry.call("POST", {"replicas", line.name, "rejoin"});
+  if (!replicas) return fail(replicas.error());
+  const auto text =
+      printable(line.name) + ": slave; its former data is beside its database, in the last folder before-rejoin-N\n";
+  fmt::print("{}", line.writes_json ? json_line(*replicas) : text);
+  return 0;
+}
+
 result<int> command_takeover(const command_line& line, const api_client& registry) {
   const auto replicas = registry.call("POST", {"takeover", line.verb});
   if (!replicas) return fail(replicas.error());

@@ -11,6 +11,7 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> list_items(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> command_node(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> promote_replica(const command_line& line);
+[[nodiscard]] result<int> rejoin_replica(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> command_takeover(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> forget_member(const command_line& line, const api_client& registry);
 /// Defined in revoke.cpp.

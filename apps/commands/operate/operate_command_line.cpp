@@ -20,7 +20,8 @@ constexpr auto operate_nouns = std::to_array<operate_noun>({
     {"servers", "server", "List, start, stop and restart servers; read their logs."},
     {"nodes", "", "List, drain, resume and revoke nodes.",
      "The verbs also work after `muster node`, which without one runs a node."},
-    {"replicas", "replica", "List, promote and forget replicas; pause takeover."},
+    {"replicas", "replica", "List, promote, rejoin and forget replicas; pause takeover."},
+    {"backup", "backups", "Save the data of a running grid, and restore it."},
     {"services", "service", "List, watch, register and deregister services."},
     {"cluster", "clusters", "List the members, keys and singletons of the joined cluster."},
     {"token", "tokens", "Create, list and remove bearer tokens."},
@@ -66,9 +67,17 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
     {"replicas", "promote", "Make a replica the master.", "Slave1",
      "A running master hands over, and a dead one is replaced."},
+    {"replicas", "rejoin", "Make a replica save its data, and copy the master's.", "Slave2",
+     "It is for a replica that is refused, or whose data differs. No process restarts. The replica keeps its former "
+     "data as a backup beside its database."},
     {"replicas", "pause", "With an arbiter: let no slave take over by itself.", "--json"},
     {"replicas", "resume", "Let slaves take over again.", "--json"},
     {"replicas", "forget", "Make the master forget a slave that is retired for good.", "Slave2"},
+    {"backup", "save", "Fetch the master's data, and verify it.", "/backup/2026-01-31",
+     "`muster db restore` reads the result too."},
+    {"backup", "restore", "Change the running grid to what a backup has.", "/backup/2026-01-31 --dry-run",
+     "It restores applications, well-known objects and external nodes. Tokens, revocations and what programs have "
+     "registered stay. If it is interrupted, repeat it."},
     {"services", "list", "List the services of all sources, with the health of their instances.", "--tag http"},
     {"services", "describe", "Show a service's instances, with their checks and their history.", "web"},
     {"services", "watch", "Show all services, or the instances of one, and then each change.", "web"},
@@ -192,10 +201,23 @@ void add_node_options(verb_parser& parser, const operate_row& row, operate_comma
 }
 
 void add_replica_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
-  if (row.verb == "promote" || row.verb == "forget") parser.add_operand("REPLICA", line.name, "The replica's name.");
+  if (row.verb == "promote" || row.verb == "forget" || row.verb == "rejoin") {
+    parser.add_operand("REPLICA", line.name, "The replica's name.");
+  }
   if (row.verb != "promote") return;
   add_switch(parser, line.parameters, "--force",
              "Replace a dead master even if another replica or a node knows of changes that are then lost.");
+}
+
+void add_backup_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
+  if (row.verb == "save") {
+    parser.add_operand("DIR", line.name, "The directory for the backup. It must be new or empty.");
+    return add_switch(parser, line.parameters, "--stale", "Without a master, take the data of any replica.");
+  }
+  parser.add_operand("DIR", line.name, "A backup of `muster backup save` or `muster db backup`.");
+  add_parameter(parser, line.parameters, "--app", "APP", "Restore only this application.");
+  add_switch(parser, line.parameters, "--dry-run", "Only say what differs.");
+  add_switch(parser, line.parameters, "--force", "Also remove what the backup lacks. That erases the data of servers.");
 }
 
 void add_token_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
@@ -240,6 +262,7 @@ void declare_operate_verb(verb_parser& parser, const operate_row& row, operate_c
   if (row.noun == "services") add_service_options(parser, row, line);
   if (row.noun == "nodes") add_node_options(parser, row, line);
   if (row.noun == "replicas") add_replica_options(parser, row, line);
+  if (row.noun == "backup") add_backup_options(parser, row, line);
   if (row.noun == "token") add_token_options(parser, row, line);
   if (row.verb == "list") parser.add_flag("-q,--quiet", line.writes_names, "Write only the names.");
   add_json_option(parser, line.writes_json);

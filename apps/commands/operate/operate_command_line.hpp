@@ -12,7 +12,7 @@ namespace muster::config {
 
 class verb_parser;
 
-/// The parsed command line of `muster status`, `servers`, `nodes`, `replicas`, `services`, `cluster` or `token`.
+/// The parsed command line of a command for operators, such as `muster status`, `servers` or `backup`.
 struct operate_command_line {
   using pairs = std::vector<std::pair<std::string, std::string>>;
 
@@ -20,7 +20,7 @@ struct operate_command_line {
   std::string noun{};
   std::string verb{};     ///< empty for `status`
   std::string program{};  ///< for messages
-  std::string name{};     ///< of a node, a replica, a service or an instance
+  std::string name{};     ///< of a node, a replica, a service, an instance or a folder
   pairs selection{};      ///< the parameters of the route that lists the items
   pairs parameters{};     ///< those of the verb's route
   pairs properties{};

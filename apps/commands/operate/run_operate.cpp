@@ -1,3 +1,4 @@
+#include "apps/commands/backup/commands.hpp"
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/subcommands.hpp"
@@ -13,6 +14,9 @@ result<int> run_operate_verb(const operate::command_line& line) {
   if (line.verb == "revoke") return operate::revoke_machine(line);
   const operate::api_client registry{line.properties};
   if (line.noun == "logs") return operate::show_logs_by_name(line, registry);
+  if (line.verb == "save") return backup::save(line, registry);
+  if (line.verb == "restore") return backup::restore(line, registry);
+  if (line.verb == "rejoin") return operate::rejoin_replica(line, registry);
   if (line.verb == "list") return operate::list_items(line, registry);
   if (line.noun == "services") return operate::command_service(line, registry);
   if (line.noun == "token") return operate::command_token(line, registry);

@@ -18,17 +18,6 @@ constexpr std::string_view first_token_name = "admin";
 constexpr duration first_token_poll_at_start = std::chrono::milliseconds{5};
 constexpr duration first_token_retry_delay = std::chrono::milliseconds{250};
 
-result<std::string> read_or_create_token(const std::string& file) {
-  const auto text = os::read_text_file(file, first_token_bytes_max);
-  if (text) {
-    if (auto token = parse_first_token(*text)) return *std::move(token);
-    return fail(errc::invalid_argument, "'{}' has no token of at least 32 characters; remove the file", file);
-  }
-  if (text.error().code != errc::not_found) return fail(text.error());
-  auto token = os::make_bearer_token();
-  return os::create_new_file(file, token + '\n', os::secret_file_mode).map([&] { return token; });
-}
-
 bool has_known_token(const std::string& file, const catalog::state& stored) {
   const auto token = parse_first_token(os::read_text_file(file, first_token_bytes_max).value_or(""));
   return token && stored.tokens().get(os::hash_of_token(*token)) != nullptr;
@@ -42,6 +31,17 @@ std::optional<std::string> parse_first_token(std::string_view text) {
   const bool is_word = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
   if (!is_word || token.size() < size_min || text.size() > first_token_bytes_max) return std::nullopt;
   return std::string{token};
+}
+
+result<std::string> read_or_create_token(const std::string& file) {
+  const auto text = os::read_text_file(file, first_token_bytes_max);
+  if (text) {
+    if (auto token = parse_first_token(*text)) return *std::move(token);
+    return fail(errc::invalid_argument, "'{}' has no token of at least 32 characters; remove the file", file);
+  }
+  if (text.error().code != errc::not_found) return fail(text.error());
+  auto token = os::make_bearer_token();
+  return os::create_new_file(file, token + '\n', os::secret_file_mode).map([&] { return token; });
 }
 
 bool needs_first_token(const registry::published_state& state, const std::string& file) {

@@ -16,6 +16,8 @@ inline constexpr std::size_t first_token_bytes_max = 512;
 /// The token in the text of a first token's file: one word of at least 32 ASCII characters.
 [[nodiscard]] std::optional<std::string> parse_first_token(std::string_view text);
 
+[[nodiscard]] result<std::string> read_or_create_token(const std::string& file);
+
 /// Whether this master has a database without tokens, or a restored one that does not know the token in `file`.
 [[nodiscard]] bool needs_first_token(const registry::published_state& state, const std::string& file);
 

@@ -103,6 +103,7 @@ void http_door::take_screened(const std::shared_ptr<os::http_exchange>& exchange
 void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto& request = exchange->request();
   const auto needs = api::needs_of({request.method, request.target});
+  if (needs.admits_root && root_token_.is_shown_by(sender)) return admit_root(exchange, sender, needs.right);
   gatekeeper_.admit(sender, needs.right, [this, exchange, sender, needs](const auto& admission) {
     if (!admission) return responder_of(exchange)(with_token_file(admission.error(), replica_, sender));
     if (needs.kind == api::route_kind::stream) return open_stream(exchange);
@@ -115,16 +116,28 @@ void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange, const 
   });
 }
 
+void http_door::admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
+                           api::right needed) {
+  if (replica_.service.trust().is_refused()) {
+    return responder_of(exchange)(
+        api::to_response({errc::permission_denied, "the other servers refuse this one's certificate as revoked"}));
+  }
+  sender.authorization.clear();  // it must not leave this machine
+  sender.is_root = true;
+  sender.replica = replica_.settings.replica_name;
+  serve(exchange, sender, {"root@" + sender.replica, needed}, /*body=*/{});
+}
+
 void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
                       const api::principal& user, std::string body) {
   const auto& request = exchange->request();
   const api::request asked{request.method, request.target, std::move(body)};
   const auto state = replica_.service.current();
-  const auto needs = api::needs_of(asked);
+  const auto needs = api::needs_of(asked, replica_.settings.replica_name);
   const bool is_for_master = needs.kind == api::route_kind::change ||
                              (needs.kind == api::route_kind::promotion && !state->master_name.empty());
   if (is_for_master && state->role == replication::role::slave) {
-    const auto understood = state->check_master_runs(needs.since);
+    const auto understood = state->check_master_runs(sender.is_root ? "0.6" : needs.since);
     if (!understood) return responder_of(exchange)(api::to_response(understood.error()));
     return to_master_(sender, asked, responder_of(exchange));
   }
@@ -140,6 +153,15 @@ void http_door::take_forwarded(const api::credentials& sender, const api::reques
     if (user.error().status != 401) return done(user.error());
     done(api::to_response({errc::permission_denied, "the master does not accept this login or token"}));
   };
+  if (sender.is_root && api::needs_of(asked).admits_root) {
+    // Without certificates, any user could pose as a slave.
+    if (replica_.settings.requires_roles) {
+      return post([=] { answer(api::principal{"root@" + sender.replica, api::right::admin}); }, done);
+    }
+    return done(
+        api::to_response({errc::permission_denied,
+                          "without --tls this needs a token in MUSTER_TOKEN, or root on the master's machine"}));
+  }
   const auto needed = is_edit ? api::right::register_services : api::needs_of(asked).right;
   post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
 }

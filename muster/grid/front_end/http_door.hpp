@@ -12,6 +12,7 @@
 #include "muster/grid/front_end/consul_door.hpp"
 #include "muster/grid/front_end/first_token.hpp"
 #include "muster/grid/front_end/replica_backend.hpp"
+#include "muster/grid/front_end/root_token.hpp"
 #include "muster/grid/front_end/token_file.hpp"
 #include "muster/os/strand.hpp"
 
@@ -48,6 +49,7 @@ class http_door {
  private:
   void post(task work, const api::responder& done);
   void admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  void admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender, api::right needed);
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
              const api::principal& user, std::string body);
   void open_stream(const std::shared_ptr<os::http_exchange>& exchange);
@@ -61,6 +63,7 @@ class http_door {
   event_log& log_;
   std::atomic<bool> is_stopping_{false};
   token_file tokens_;
+  const root_token root_token_{replica_, log_};
   first_token first_token_{replica_, strand_, log_};
   std::optional<password_verifier> verifier_;
   api::gatekeeper gatekeeper_;

@@ -138,6 +138,10 @@ void replication_driver::promote(const std::string& successor, bool force, chang
                              strand_.now());
 }
 
+void replication_driver::rejoin(const std::string& name, change_done done) {
+  replica_->handle_rejoin(add_waiter({.done = std::move(done), .is_proposal = false}), name, strand_.now());
+}
+
 void replication_driver::pause_takeover(bool pauses, change_done done) {
   replica_->handle_takeover_pause(add_waiter({.done = std::move(done), .is_proposal = false}), pauses, strand_.now());
 }
@@ -169,6 +173,11 @@ void replication_driver::perform_effects() {
     had_effects = true;
   }
   has_served_ = is_serving();
+  const bool may_lack_changes = replica_->is_outdated() || (replica_->own_role() == replication::role::slave &&
+                                                            replica_->current_phase() != replication::phase::active);
+  if (has_served_ && std::exchange(is_marked_outdated_, may_lack_changes) != may_lack_changes) {
+    tails_.mark_outdated(may_lack_changes);
+  }
   if (!had_effects) return;
   metrics_.measure_catalog(machine_.published());
   metrics_.measure_replica(*replica_, {.is_serving = is_serving(), .changes_waiting = waiters_.size()}, strand_.now());
@@ -206,6 +215,10 @@ void replication_driver::perform(replication::ready& effects) {
     auto saved = tails_.save(*effects.tail);
     if (saved) metrics_.count_saved_diverged_tail();
     look_at_tails(strand_.now());
+    replica_->handle_tail_saved(saved, strand_.now());
+  }
+  if (effects.saves_database) {
+    const auto saved = tails_.save_database({replica_->meta(), machine_.published()});
     replica_->handle_tail_saved(saved, strand_.now());
   }
   if (effects.persist) persist(std::move(*effects.persist));

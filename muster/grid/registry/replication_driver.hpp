@@ -66,6 +66,7 @@ class replication_driver {
   void barrier(change_done done);
   /// See `replica::handle_promotion`.
   void promote(const std::string& successor, bool force, change_done done);
+  void rejoin(const std::string& name, change_done done);
   void pause_takeover(bool pauses, change_done done);
   void handle_message(replication::peer_id from, replication::message message);
 
@@ -109,6 +110,7 @@ class replication_driver {
   std::uint64_t last_ticket_{0};
   std::string undecided_tail_;
   instant tails_due_{};
+  std::optional<bool> is_marked_outdated_;
   bool has_served_{false};  ///< a change of role passes the phases of a start, but the data stays good
 };
 

@@ -128,6 +128,10 @@ result<void> role_keeper::check_against_old_nodes() const {
   return {};
 }
 
+void role_keeper::rejoin(const std::string& name, change_done answer) {
+  ports_.strand.post([this, name, answer = std::move(answer)] { ports_.driver.rejoin(name, after_turn(answer)); });
+}
+
 void role_keeper::pause_takeover(bool pauses, change_done answer) {
   ports_.strand.post(
       [this, pauses, answer = std::move(answer)] { ports_.driver.pause_takeover(pauses, after_turn(answer)); });

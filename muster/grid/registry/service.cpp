@@ -18,6 +18,11 @@ std::string format_endpoints(byte_view encoded) {
   return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
 }
 
+bool cannot_rejoin(byte_view encoded) {
+  const auto endpoints = decode_replica_endpoints(encoded);
+  return endpoints && !endpoints->condition.version.empty() && !is_at_least(endpoints->condition.version, "0.6");
+}
+
 bool is_short_of_room(byte_view encoded) {
   const auto endpoints = decode_replica_endpoints(encoded);
   return endpoints && !endpoints->condition.disk_warning.empty();
@@ -125,6 +130,7 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
   options.replication.endpoints = encode(options.own_endpoints);
   options.replication.format_endpoints = format_endpoints;
   options.replication.is_short_of_room = is_short_of_room;
+  options.replication.cannot_rejoin = cannot_rejoin;
   options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};

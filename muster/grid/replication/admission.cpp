@@ -61,9 +61,8 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
       return objection{refusal::lost_acknowledged,
                        fmt::format("slave '{0}' and master '{1}' hold different changes under the number {2}, so one "
                                    "disk has returned to an older state. To keep the slave's, stop '{1}' and promote "
-                                   "'{0}' with --force. To discard them, start the slave once with "
-                                   "--initdb-from-replica {1}",
-                                   slave.name, self.name, slave.history.last)};
+                                   "'{0}' with --force. To discard them, run {3}",
+                                   slave.name, self.name, slave.history.last, rejoin_command(slave.name))};
     }
   }
   if (sessions_.size() >= shared_.options.sessions_max) {

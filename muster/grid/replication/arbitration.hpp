@@ -36,6 +36,8 @@ class arbitration {
   /// This replica is a slave again, and leaves the next claim to the others for `restraint`.
   void stand_by(instant now, duration restraint);
 
+  /// This replica gives up its history, so what others have said about that no longer counts.
+  void forget_history() { furthest_ = furthest_before_call_ = {}; }
   /// Called with what each other replica says about itself.
   void observe(const history& other, instant now);
   /// The replica at this one of `options::locators` has described itself, or is this one.
@@ -45,6 +47,7 @@ class arbitration {
   void proceed(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return watch_.record(); }
+  [[nodiscard]] bool is_claiming() const noexcept { return claim_ || won_; }
   [[nodiscard]] bool is_arbiter_away() const noexcept { return is_arbiter_away_; }
   /// See `replica::is_cut_off`.
   [[nodiscard]] bool is_cut_off() const noexcept { return is_cut_off_; }

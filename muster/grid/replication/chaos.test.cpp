@@ -180,7 +180,7 @@ class chaos {
   /// acknowledged changes that the slave has, or if two masters have used the same term number.
   bool needs_operator(const std::string& name) {
     return cluster_.is(name, phase::refused) &&
-           cluster_.at(name).replica->status().trouble.find("--initdb-from-replica") != std::string::npos;
+           cluster_.at(name).replica->status().trouble.find("muster replicas rejoin") != std::string::npos;
   }
 
   void converge() {

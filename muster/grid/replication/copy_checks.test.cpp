@@ -207,7 +207,7 @@ TEST(a_damaged_master, says_why_it_does_not_follow_a_master_that_lacks_replicate
   grid.damage_master();
   grid.start_copy_on("spare", /*is_restored=*/true);
   grid.meet();
-  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("--initdb-from-replica"));
+  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("muster replicas rejoin"));
   EXPECT_TRUE(grid.is("a", phase::refused));
 }
 

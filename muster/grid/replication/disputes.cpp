@@ -17,8 +17,8 @@ std::string find_obstacle(const self_description& self, const self_description& 
   }
   const auto verdict = check_follow(other, self);
   if (other.phase != phase::refused || verdict.refused || !verdict.has_tail) return "";
-  return "it cannot save the changes that only it has, and its log says why; to give them up, keep a "
-         "`muster db backup` of it, and start it once with --initdb-from-replica";
+  return "it cannot save the changes that only it has, and its log says why; to set its data aside, run " +
+         rejoin_command(other.name);
 }
 
 /// An empty text if the two agree, and nothing if that cannot be told now.
@@ -29,16 +29,17 @@ std::optional<std::string> find_dispute(const self_description& self, const self
   const bool is_twin = self.role == role::master && found.has_same_terms();
   if (has_started_as_master && (is_twin || found.copy == copy_side::other) &&
       (self.phase == phase::serving || self.phase == phase::active)) {
-    return "a second master runs under this name on a restored or cloned database; stop it, or start it once with "
-           "--initdb-from-replica, which saves its own changes to a file";
+    return "a second master runs under this name on a restored or cloned database; " +
+           (other.name == self.name ? "stop it" : "stop it, or run " + rejoin_command(other.name));
   }
   if (!self.evidence.digest || !other.evidence.digest) return "";
   if (other.history.last != found.fork || self.history.last != found.fork) return std::nullopt;
   if (self.evidence.digest == other.evidence.digest) return "";
   return fmt::format(
-      "{} from those of '{}' after the same change; compare their `muster db export`, and start the wrong "
-      "one once with --initdb-from-replica; if that is the master, first promote a slave",
-      rows_lead, self.name);
+      "{} from those of '{}' after the same change; compare their `muster db export`, and then run {} or {} for the "
+      "wrong "
+      "one; if that is the master, first promote a slave",
+      rows_lead, self.name, rejoin_command(other.name), rejoin_command(self.name));
 }
 
 }  // namespace

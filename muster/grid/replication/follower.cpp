@@ -330,8 +330,8 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
   } else if (verdict.has_tail && !shared_.journal.log().reaches_back_to(verdict.fork)) {
     text = fmt::format(
         "'{}' holds changes after {} that master '{}' lacks, and its log no longer has all of them, so they cannot be "
-        "saved. To discard them, start '{}' once with --initdb-from-replica {}",
-        self.name, verdict.fork, received.from.name, self.name, received.from.name);
+        "saved. To set its data aside, run {}",
+        self.name, verdict.fork, received.from.name, rejoin_command(self.name));
   } else {
     return true;
   }

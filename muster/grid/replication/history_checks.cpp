@@ -167,10 +167,11 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
     out.refused = refusal::other_database;
     out.message = fmt::format(
         "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the "
-        "slave's Ice.Default.Locator, or start it once with --initdb-from-replica {} to replace its data. If master "
+        "slave's Ice.Default.Locator, or run {} to replace its data. If master "
         "'{}' has lost its data, start the master once with --initdb-from-replica {} instead, and with an "
         "Ice.Default.Locator that names that slave",
-        slave.name, slave.history.database, master.name, master.history.database, master.name, master.name, slave.name);
+        slave.name, slave.history.database, master.name, master.history.database, rejoin_command(slave.name),
+        master.name, slave.name);
     return out;
   }
   const term slave_term = slave.history.terms.current();
@@ -181,18 +182,18 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
     out.refused = refusal::lower_term;
     out.message = fmt::format(
         "master '{0}' has term {1}, but slave '{2}' knows term {3}: another master has taken over. Restart '{0}' as a "
-        "slave. If it stays the master, that term is lost: start '{2}' once with --initdb-from-replica {0}",
-        master.name, master_term, slave.name, slave_term);
+        "slave. If it stays the master, that term is lost: run {4}",
+        master.name, master_term, slave.name, slave_term, rejoin_command(slave.name));
     return out;
   }
   if (found.relation == relation::rival && !returns) {
     out.refused = refusal::split_brain;
     out.message = fmt::format(
         "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
-        "keep the master's changes, start '{}' once with --initdb-from-replica {} (the changes that it drops are saved "
+        "keep the master's changes, run {} (the changes that it drops are saved "
         "to a file), or restart '{}' with --force, which begins a term above both. To keep the other changes, start a "
         "replica that has them with --force",
-        master.name, master_term, slave.name, slave_term, slave.name, master.name, master.name);
+        master.name, master_term, slave.name, slave_term, rejoin_command(slave.name), master.name);
     return out;
   }
   out.fork = found.fork;
@@ -206,9 +207,8 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
     out.refused = refusal::lost_acknowledged;
     out.message = fmt::format(
         "the histories of slave '{}' and master '{}' diverge after change {}, but changes up to {} were acknowledged "
-        "and '{}' does not have them. To keep them, start '{}' as the master. To discard them, start the slave once "
-        "with --initdb-from-replica {}",
-        slave.name, master.name, out.fork, kept, master.name, slave.name, master.name);
+        "and '{}' does not have them. To keep them, start '{}' as the master. To discard them, run {}",
+        slave.name, master.name, out.fork, kept, master.name, slave.name, rejoin_command(slave.name));
   }
   return out;
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/base/shell_word.hpp"
 #include "muster/grid/lineage/position.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/messages.hpp"
@@ -114,5 +115,10 @@ struct start_verdict {
 /// configured as the master, and all replicas that it knows are slaves without a master, with no change that it lacks.
 [[nodiscard]] bool is_role_vacant(const self_description& self, const durable_meta& meta,
                                   const std::vector<self_description>& others, const options& options);
+
+/// The command that replaces this replica's data with the master's, for a message.
+[[nodiscard]] inline std::string rejoin_command(std::string_view replica) {
+  return "`muster replicas rejoin " + shell_word(replica) + '`';
+}
 
 }  // namespace muster::replication

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "muster/grid/replication/copy_checks.hpp"
+#include "muster/grid/replication/history_checks.hpp"
 
 namespace muster::replication {
 
@@ -14,8 +15,8 @@ std::string loss_message(const durable_meta& own, const options& settings) {
   if (own.last_role == role::master && !settings.has_arbiter) {
     return fmt::format(
         "{} a slave answers that has all its {} changes. If none has, give up the last ones: {}. If the "
-        "grid has another master, start this replica once with --initdb-from-replica and that master's name",
-        lead, own.lost->history.last, remedy);
+        "grid has another master, run {}",
+        lead, own.lost->history.last, remedy, rejoin_command(settings.name));
   }
   return fmt::format("{} it has copied a master's. If there is no master, {}", lead, remedy);
 }
@@ -30,14 +31,7 @@ bool homecoming::is_call_of_former_grid(const describe& received) const {
          !own_.shared.machine.has_user_data();
 }
 
-bool homecoming::is_idle() const {
-  const auto& shared = own_.shared;
-  if (own_.copier || shared.current_step_owner != step_owner::none || shared.phase() == phase::storing_role) {
-    return false;
-  }
-  if (shared.role() == role::slave) return own_.follower && !own_.follower->is_writing();
-  return shared.phase() == phase::serving && own_.leader->unanswered_count() == 0;
-}
+bool homecoming::is_idle() const { return own_.is_idle() && own_.shared.phase() != phase::stepped_down; }
 
 void homecoming::handle_describe(peer_id from, const describe& received, instant now) {
   if (is_call_of_former_grid(received) && is_idle()) begin_copy({from, received.from}, now);
@@ -54,16 +48,8 @@ void homecoming::handle_description(peer_id from, const self_description& other,
 
 void homecoming::begin_copy(const discovery::answer& source, instant now) {
   auto& shared = own_.shared;
-  const auto text = fmt::format("'{}' returns to the grid of '{}'", shared.options.name, source.replica.name);
-  if (own_.leader) {
-    own_.leader->step_down(refusal::not_master, text);
-    own_.leader.reset();
-  } else {
-    own_.follower->stop();
-    own_.shipper.close_all(refusal::not_ready, text);
-  }
   former_role_ = shared.role();
-  shared.transit(role_event::copy_while_running);
+  own_.leave_role(fmt::format("'{}' returns to the grid of '{}'", shared.options.name, source.replica.name));
   source_ = source.replica.name;
   own_.copier.emplace(shared, source.replica.name).copy_from_caller(source, now);
   left_ = shared.history().database;
@@ -78,11 +64,7 @@ void homecoming::finish(instant now) {
     next_role = shared.journal.meta().last_role.value_or(role::slave);
   } else if (outcome) {
     given_up_ = left_;
-    const auto& known = shared.journal.meta().known_replicas;
-    while (!known.empty()) shared.journal.forget_replica(replica_info{known.back()}, now);
-    for (const auto& replica : own_.copier->replicas_of_copy()) {
-      if (replica.name != shared.options.name) shared.journal.remember_replica(replica, now);
-    }
+    own_.adopt_replicas_of_copy(now);
     shared.report(event_kind::became_slave, shared.options.name,
                   fmt::format("'{}' had an empty database, and '{}' remembers it, so it has copied that replica's "
                               "database and runs as a slave",

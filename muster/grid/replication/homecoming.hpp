@@ -2,11 +2,9 @@
 
 #include <optional>
 
-#include "muster/grid/replication/follower.hpp"
-#include "muster/grid/replication/leader.hpp"
+#include "muster/grid/replication/copy_parts.hpp"
 #include "muster/grid/replication/log_shipper.hpp"
 #include "muster/grid/replication/shared_state.hpp"
-#include "muster/grid/replication/starter.hpp"
 
 namespace muster::replication {
 
@@ -23,16 +21,7 @@ namespace muster::replication {
 /// It also brings a master back that has set its database aside as damaged, from a slave that has all its changes.
 class homecoming {
  public:
-  struct parts {
-    shared_state& shared;
-    log_shipper& shipper;
-    replication::starter& starter;
-    std::optional<replication::leader>& leader;
-    std::optional<replication::follower>& follower;
-    std::optional<replication::follower>& copier;
-  };
-
-  explicit homecoming(const parts& own) noexcept : own_{own} {}
+  explicit homecoming(const copy_parts& own) noexcept : own_{own} {}
 
   /// Begins the copy if `received` is such a call. A call that comes at a busy moment is repeated within seconds.
   void handle_describe(peer_id from, const describe& received, instant now);
@@ -48,7 +37,7 @@ class homecoming {
   [[nodiscard]] bool is_idle() const;
   void begin_copy(const discovery::answer& source, instant now);
 
-  const parts own_;
+  const copy_parts own_;
   std::optional<std::string> source_;  ///< the caller's name
   role former_role_{};
   uuid left_;  ///< the database at the start of the copy; none if it was damaged

@@ -256,6 +256,20 @@ void get(byte_reader& in, closed& out) {
   out.message = std::string{in.string()};
 }
 
+void put(byte_writer& out, const rejoin& content) {
+  out.id(content.id);
+  out.u8(static_cast<std::uint8_t>(content.reached));
+  out.string(content.text);
+  put(out, content.from);
+}
+
+void get(byte_reader& in, rejoin& out) {
+  out.id = in.id();
+  out.reached = get_enum(in, rejoin::step::failed);
+  out.text = std::string{in.string()};
+  out.from = get_self_description(in);
+}
+
 // A handshake message ends with optional fields, which older releases ignore: the id of the sender's disk, in a
 // `describe` then the names that it remembers, and then its `evidence`.
 
@@ -263,7 +277,7 @@ template <typename Message>
 concept handshake_message = requires(Message content) {
   content.from;
 }
-&&!std::is_same_v<Message, opened>;
+&&!std::is_same_v<Message, opened> && !std::is_same_v<Message, rejoin>;
 
 void put(byte_writer& out, const evidence& shown) {
   out.u8(shown.has_active_slaves ? 1 : 0);

@@ -234,8 +234,20 @@ struct closed {
   friend bool operator==(const closed&, const closed&) = default;
 };
 
+/// A master passes on an operator's order to copy its database, and repeats that until it has the outcome. The replica
+/// answers each time. Releases before 0.6.0 must not get it. It needs no session.
+struct rejoin {
+  enum class step : std::uint8_t { order, working, done, failed };
+
+  uuid id;
+  step reached{};
+  std::string text;  ///< why it has failed
+  self_description from;
+  friend bool operator==(const rejoin&, const rejoin&) = default;
+};
+
 using message = std::variant<describe, description, open, refused, opened, append, appended, snapshot_chunk,
-                             snapshot_received, closed>;
+                             snapshot_received, closed, rejoin>;
 
 /// The sender that a handshake message claims to come from. Null for the other messages: they belong to a session that
 /// began with a handshake.

@@ -46,6 +46,8 @@ struct options {
   std::string record_removal{};
   /// With an arbiter: whether encoded endpoints tell of a disk that is nearly full. It may be unset.
   std::function<bool(byte_view endpoints)> is_short_of_room;
+  /// Whether encoded endpoints tell of a release that lacks the message `rejoin`. It may be unset.
+  std::function<bool(byte_view endpoints)> cannot_rejoin{};
   version_range versions{supported_versions};
 
   // Time limits and intervals.

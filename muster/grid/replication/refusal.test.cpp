@@ -76,7 +76,7 @@ TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("X", phase::refused); }, seconds{5}));
   for (const auto& event_text : {cluster_.last_event_message("X", event_kind::refused_by_master),
                                  cluster_.last_event_message("M", event_kind::slave_refused)}) {
-    EXPECT_NE(event_text.find("--initdb-from-replica M"), std::string::npos) << "both logs say what to do";
+    EXPECT_NE(event_text.find("muster replicas rejoin"), std::string::npos) << "both logs say what to do";
   }
   EXPECT_EQ(cluster_.at("X").machine->published.size(), 1U);
 
@@ -84,7 +84,7 @@ TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and
   const auto answer = answer_to<refused>(open_request("Y", foreign_history));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::other_database);
-  EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_refused).find("--initdb-from-replica M"),
+  EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_refused).find("muster replicas rejoin"),
             std::string::npos);
 }
 

@@ -13,6 +13,8 @@
 #include "muster/grid/replication/leader.hpp"
 #include "muster/grid/replication/log_shipper.hpp"
 #include "muster/grid/replication/referral.hpp"
+#include "muster/grid/replication/rejoin_orders.hpp"
+#include "muster/grid/replication/rejoining.hpp"
 #include "muster/grid/replication/shared_state.hpp"
 #include "muster/grid/replication/starter.hpp"
 #include "muster/grid/replication/succession.hpp"
@@ -84,18 +86,20 @@ class replica::state {
     leader_->handle_barrier(id, now);
   }
 
-  void handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
-    if (refuse_if_halted(id)) return;
+  /// `begin` passes an operator's command to the `succession`.
+  void handle_command(ticket id, instant now, const std::function<void(succession&)>& begin) {
+    if (is_halted()) {
+      return shared_.complete(id, fail(errc::unavailable, "replica '{}' has stopped", shared_.options.name));
+    }
     detect_pause(now);
-    succession_.handle_request(id, successor, force, now);
+    begin(succession_);
     proceed(now);
   }
 
-  void handle_takeover_pause(ticket id, bool pauses, instant now) {
-    if (refuse_if_halted(id)) return;
-    detect_pause(now);
-    succession_.handle_pause(id, pauses, now);
-    proceed(now);
+  void handle_rejoin(ticket id, const std::string& name, instant now) {
+    handle_command(id, now, [&](succession&) {
+      name == shared_.options.name ? rejoining_.handle_request(id, now) : orders_.handle_request(id, name, now);
+    });
   }
 
   void handle_arbiter_answer(const result<arbiter::record>& answer, instant now) {
@@ -108,6 +112,7 @@ class replica::state {
   void handle_message(peer_id from, message received, instant now) {
     if (is_halted()) return;
     detect_pause(now);
+    if (const auto* sender = claimed_sender(received)) orders_.observe(from, *sender);
     std::visit([&](auto&& content) { dispatch(from, std::forward<decltype(content)>(content), now); },
                std::move(received));
     proceed(now);
@@ -151,7 +156,9 @@ class replica::state {
   void set_digest(std::optional<std::uint64_t> digest) noexcept { shared_.digest = digest; }
 
   void handle_tail_saved(const result<std::string>& outcome, instant now) {
-    if (copier_) {
+    if (rejoining_.is_saving()) {
+      rejoining_.handle_saved(outcome, now);
+    } else if (copier_) {
       copier_->handle_tail_saved(outcome, now);
     } else if (follower_) {
       follower_->handle_tail_saved(outcome, now);
@@ -224,11 +231,11 @@ class replica::state {
   [[nodiscard]] instant next_deadline() const {
     if (is_halted()) return instant_never;
     instant out = std::min({starter_.next_deadline(), shipper_.next_deadline(), succession_.next_deadline(),
-                            shared_.storage_trouble_end()});
+                            rejoining_.next_deadline(), orders_.next_deadline(), shared_.storage_trouble_end()});
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
-    if (arbitration_) out = std::min(out, arbitration_->next_deadline());
+    if (arbitration_ && shared_.phase() != phase::copying) out = std::min(out, arbitration_->next_deadline());
     if (is_replaceable_master()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
     return leader_ || follower_ ? std::min(out, shared_.journal.flush_due()) : out;
   }
@@ -302,10 +309,6 @@ class replica::state {
   [[nodiscard]] bool is_halted() const noexcept {
     return is_stopped_ || shared_.phase() == phase::start_refused || shared_.phase() == phase::failed;
   }
-  bool refuse_if_halted(ticket id) {
-    if (is_halted()) shared_.complete(id, fail(errc::unavailable, "replica '{}' has stopped", shared_.options.name));
-    return is_halted();
-  }
 
   /// Why this replica accepts no proposals; nothing on a serving master.
   [[nodiscard]] std::optional<error> reason_to_refuse_changes() const {
@@ -338,6 +341,7 @@ class replica::state {
 
   void dispatch(peer_id from, const description& received, instant now) {
     starter_.handle_description(from, received, now);
+    rejoining_.handle_description(from, received.from);
     if (leader_) leader_->handle_description(from, received, now);
     if (copier_) copier_->handle_description(from, received, now);
     if (follower_) follower_->handle_description(from, received, now);
@@ -389,6 +393,12 @@ class replica::state {
     advance_leader(now);
   }
 
+  void dispatch(peer_id from, const rejoin& received, instant now) {
+    if (received.reached == rejoin::step::order) return rejoining_.handle_order(from, received, now);
+    if (received.reached == rejoin::step::done) disputes_.observe(received.from, now);
+    orders_.handle_answer(received, now);
+  }
+
   [[nodiscard]] follower* current_follower() noexcept {
     return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr);
   }
@@ -410,6 +420,9 @@ class replica::state {
   /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
   void proceed(instant now) {
     if (is_halted()) return;
+    if (orders_.proceed(now)) leader_->search_soon(now);
+    if (arbitration_ && shared_.phase() == phase::copying) arbitration_->forget_history();
+    rejoining_.proceed(!succession_.check_idle() || (arbitration_ && arbitration_->is_claiming()), now);
     const bool has_copy_ended = copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none;
     if (has_copy_ended && homecoming_.is_copying()) {
       homecoming_.finish(now);
@@ -438,7 +451,7 @@ class replica::state {
       }
       succession_.proceed(now);
     }
-    if (arbitration_) {
+    if (arbitration_ && shared_.phase() != phase::copying) {
       arbitration_->proceed(now);
       advance_leader(now);
     }
@@ -453,6 +466,8 @@ class replica::state {
 
   void halt(refusal reason, const error& cause, instant now) {
     succession_.interrupt();
+    rejoining_.interrupt();
+    orders_.interrupt();
     if (leader_) {
       leader_->stop(reason, cause);
     } else {
@@ -472,12 +487,14 @@ class replica::state {
   shared_state shared_;
   log_shipper shipper_;
   starter starter_;
-  std::optional<follower> copier_;  ///< exists only while --initdb-from-replica or `homecoming_` copies a database
+  std::optional<follower> copier_;  ///< exists only while this replica copies a database
   std::optional<leader> leader_;
   std::optional<follower> follower_;  ///< a promotion only stops it, because its numbers of attempts must keep rising
   std::optional<arbitration> arbitration_;
   succession succession_{{shared_, shipper_, starter_, leader_, follower_, arbitration_}};
   homecoming homecoming_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
+  rejoining rejoining_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
+  rejoin_orders orders_{shared_};
   disputes disputes_{shared_};
   referral referral_{shared_};
   std::string loss_;  ///< the trouble while `durable_meta::lost` is set
@@ -515,12 +532,14 @@ void replica::handle_proposal(ticket id, bytes change, instant now) {
 }
 void replica::handle_barrier(ticket id, instant now) { state_->handle_barrier(id, now); }
 void replica::handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
-  state_->handle_promotion(id, successor, force, now);
+  state_->handle_command(id, now, [&](succession& roles) { roles.handle_request(id, successor, force, now); });
 }
 
 void replica::handle_takeover_pause(ticket id, bool pauses, instant now) {
-  state_->handle_takeover_pause(id, pauses, now);
+  state_->handle_command(id, now, [&](succession& roles) { roles.handle_pause(id, pauses, now); });
 }
+
+void replica::handle_rejoin(ticket id, const std::string& name, instant now) { state_->handle_rejoin(id, name, now); }
 void replica::handle_arbiter_answer(const result<arbiter::record>& answer, instant now) {
   state_->handle_arbiter_answer(answer, now);
 }
@@ -557,6 +576,8 @@ instant replica::next_deadline() const { return state_->next_deadline(); }
 role replica::own_role() const noexcept { return state_->shared().role(); }
 phase replica::current_phase() const noexcept { return state_->shared().phase(); }
 const history& replica::history() const noexcept { return state_->shared().history(); }
+const durable_meta& replica::meta() const noexcept { return state_->shared().journal.meta(); }
+
 bool replica::has_database() const noexcept { return history().has_database(); }
 bool replica::is_catching_up_after_start() const noexcept {
   return state_->as_slave() && state_->as_slave()->is_catching_up_after_start();

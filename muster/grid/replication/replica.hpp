@@ -11,6 +11,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/ready.hpp"
@@ -51,7 +52,7 @@ struct stored_state {
 ///   a change. Within a term, no serial is used twice.
 /// - This replica replaces its history only in four cases. First, the new history continues the old one. Second, the
 ///   new history lacks only changes that no other replica is known to have stored (see `history::replicated`), and this
-///   replica has saved them to a file. Third, the operator asked for `initdb_from_replica`. Fourth, it has no user's
+///   replica has saved them to a file. Third, the operator asked for a copy. Fourth, it has no user's
 ///   change, and a replica of its former grid has called it (see `homecoming`).
 class replica {
  public:
@@ -77,6 +78,9 @@ class replica {
   void handle_promotion(ticket id, const std::string& successor, bool force, instant now);
   /// Pauses or resumes takeover, and completes once the arbiter has recorded that.
   void handle_takeover_pause(ticket id, bool pauses, instant now);
+  /// Makes a replica save its data and copy the master's, and completes once it follows. Only a master can name another
+  /// replica than itself.
+  void handle_rejoin(ticket id, const std::string& name, instant now);
   /// The outcome of the last `ready::arbiter_call`.
   void handle_arbiter_answer(const result<arbiter::record>& answer, instant now);
 
@@ -119,6 +123,7 @@ class replica {
   [[nodiscard]] phase current_phase() const noexcept;
   /// The terms and the last serial of the durable and published state.
   [[nodiscard]] const replication::history& history() const noexcept;
+  [[nodiscard]] const durable_meta& meta() const noexcept;
   /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
   [[nodiscard]] bool has_database() const noexcept;
   /// This slave should not serve yet; see `options::startup_catch_up_timeout`.

@@ -109,6 +109,7 @@ class script {
       std::string operator()(const snapshot_received& content) {
         return fmt::format("have chunks below {}", content.next_index);
       }
+      std::string operator()(const rejoin&) { return "rejoin"; }
       std::string operator()(const closed& content) { return fmt::format("closed, {}", to_string(content.reason)); }
     };
     return std::visit(visitor{}, message);

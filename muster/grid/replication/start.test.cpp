@@ -239,7 +239,7 @@ TEST_F(start, of_a_replica_with_less_acknowledged_history_is_refused) {
   // A knows that change 3 was acknowledged, so A does not follow a master that lacks this change.
   cluster_.run(seconds{5});
   EXPECT_TRUE(cluster_.is("A", phase::refused));
-  EXPECT_NE(cluster_.at("A").replica->status().trouble.find("--initdb-from-replica B"), std::string::npos);
+  EXPECT_NE(cluster_.at("A").replica->status().trouble.find("muster replicas rejoin A"), std::string::npos);
   EXPECT_EQ(cluster_.at("A").machine->published.size(), 3U);
 }
 

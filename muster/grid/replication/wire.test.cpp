@@ -146,6 +146,9 @@ TEST(replication_golden_file, holds_every_kind_of_message) {
        {"snapshot_received", snapshot_received{session, /*next_index=*/4}},
        {"closed", closed{session, refusal::missed_bound, "why"}}},
       encode_version_1, [](const bytes& content) { return decode(content); });
+  tests::expect_golden<message>("replication-3",
+                                {{"rejoin", rejoin{uuid_of(0xdd), rejoin::step::failed, "why", a_slave()}}},
+                                encode_version_1, [](const bytes& content) { return decode(content); });
 }
 
 self_description a_new_slave(const uuid& disk, const evidence& shown = {}) {

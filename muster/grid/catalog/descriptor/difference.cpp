@@ -1,9 +1,12 @@
 #include "muster/grid/catalog/descriptor/difference.hpp"
 
+#include <iterator>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
+#include "muster/base/format.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 
 namespace muster::descriptor {
@@ -46,6 +49,30 @@ difference difference_of(const contents& before, const contents& after) {
     list.emplace_back(id);
   }
   return lists;
+}
+
+namespace {
+
+/// The servers and IceBox services, each of which has a folder for its data.
+std::set<std::string> owners_of_data(const contents& expanded) {
+  std::set<std::string> out;
+  for (const auto& entry : expanded.servers) {
+    out.insert(fmt::format("server '{}'", entry.id));
+    const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
+    if (box == nullptr) continue;
+    for (const auto& service : box->services) {
+      if (service.descriptor) out.insert(fmt::format("service '{}' of '{}'", service.descriptor->name, entry.id));
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string> deleted_data(const contents& before, const contents& after) {
+  std::vector<std::string> out;
+  std::ranges::set_difference(owners_of_data(before), owners_of_data(after), std::back_inserter(out));
+  return out;
 }
 
 }  // namespace muster::descriptor

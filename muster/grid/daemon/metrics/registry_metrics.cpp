@@ -151,6 +151,9 @@ void collect_observers_and_changes(const registry_metrics& metrics, family_list&
 void collect_state(const registry_metrics& metrics, family_list& out) {
   out.add_gauge("muster_objects", "Well-known objects that this replica stores.", metrics.objects);
   out.add_gauge("muster_adapters", "Adapters that this replica stores.", metrics.adapters);
+  out.add_gauge("muster_last_backup_timestamp_seconds",
+                "When the last backup was made from this replica, or 0. Take the maximum of all replicas.",
+                metrics.last_backup_seconds);
   out.add_gauge("muster_applications", "Applications that this replica stores.", metrics.applications);
   out.add_gauge("muster_database_used_bytes", "Bytes of the LMDB map in use.", metrics.map_used_bytes);
   out.add_gauge("muster_database_map_bytes", "Current size of the LMDB map.", metrics.map_bytes);
@@ -294,8 +297,8 @@ void registry_metrics::set_slave(const std::string& name, std::uint64_t lag_chan
 
 void registry_metrics::set_problems_and_servers(counts problems_by_kind, counts servers_by_state) {
   const std::lock_guard guard{slaves_mutex_};
-  problems_ = std::move(problems_by_kind);
-  servers_ = std::move(servers_by_state);
+  grid_.problems = std::move(problems_by_kind);
+  grid_.servers = std::move(servers_by_state);
 }
 
 void registry_metrics::remove_slave(const std::string& name) {
@@ -317,10 +320,10 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   const std::lock_guard guard{slaves_mutex_};
   out.begin_family("muster_problems", "Current problems, as `muster status` lists them.",
                    prometheus::MetricType::Gauge);
-  for (const auto& [kind, count] : problems_) out.add_sample(count, {{"kind", std::string{kind}}});
+  for (const auto& [kind, count] : grid_.problems) out.add_sample(count, {{"kind", std::string{kind}}});
   out.begin_family("muster_servers", "Deployed servers. The state is unknown while their node is down.",
                    prometheus::MetricType::Gauge);
-  for (const auto& [state, count] : servers_) out.add_sample(count, {{"state", std::string{state}}});
+  for (const auto& [state, count] : grid_.servers) out.add_sample(count, {{"state", std::string{state}}});
   out.begin_family("muster_slave_lag_changes",
                    "Changes that a connected slave does not have yet. A snapshot in transit counts as received.",
                    prometheus::MetricType::Gauge);

@@ -84,6 +84,7 @@ class registry_metrics {
   gauge map_limit_bytes;
   gauge log_entries;
   gauge log_bytes;
+  gauge last_backup_seconds;
 
   // What the replica stores.
   gauge objects;
@@ -132,6 +133,10 @@ class registry_metrics {
   [[nodiscard]] std::vector<prometheus::MetricFamily> collect(std::string_view version) const;
 
  private:
+  struct grid_counts {
+    counts problems;
+    counts servers;
+  };
   struct slave {
     std::uint64_t lag_changes{};
     bool is_active{};
@@ -141,8 +146,7 @@ class registry_metrics {
   // does not delay locate requests.
   mutable std::mutex slaves_mutex_;
   std::map<std::string, slave> slaves_;
-  counts problems_;  ///< under the same lock
-  counts servers_;   ///< likewise
+  grid_counts grid_;  ///< under the same lock
 };
 
 /// The response to `GET /metrics`, in Prometheus' exposition format 0.0.4.

@@ -65,6 +65,7 @@ void get_status(const call& asked);
 void list_problems(const call& asked);
 void list_replicas(const call& asked);
 void promote_replica(const call& asked);
+void rejoin_replica(const call& asked);
 void pause_takeover(const call& asked);
 void resume_takeover(const call& asked);
 void forget_replica(const call& asked);
@@ -97,6 +98,12 @@ void roll_back(const call& asked);
 void list_descriptors(const call& asked);
 void get_default_templates(const call& asked);
 void apply_change(const call& asked);
+void apply_changes(const call& asked);
+
+// backup_routes.cpp
+void begin_backup(const call& asked);
+void read_backup(const call& asked);
+void end_backup(const call& asked);
 // catalog_routes.cpp
 void list_groups(const call& asked);
 void describe_group(const call& asked);

@@ -2,6 +2,7 @@
 // They read XML files on their own machine, and compare descriptors there.
 
 #include <algorithm>
+#include <atomic>
 #include <vector>
 
 #include "muster/base/base64.hpp"
@@ -52,8 +53,8 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
   auto& admin = *asked.replica.administration;
   const auto& caller = asked.caller;
   const auto register_adapter = [&](registry::adapter_registration registration) {
-    asked.replica.service.registrations().register_adapter(std::move(registration), [asked, done](const auto& outcome) {
-      outcome ? done({}) : asked.refuse({errc::conflict, outcome.error().reason});
+    asked.replica.service.registrations().register_adapter(std::move(registration), [done](const auto& outcome) {
+      outcome ? done({}) : done(registry::refuse({errc::conflict, outcome.error().reason}));
     });
   };
   const auto add_application = [&](const catalog::add_application& one) {
@@ -66,8 +67,13 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
         std::holds_alternative<catalog::judge_adapter>(one.edit)) {
       return done({});
     }
-    asked.refuse(
-        {errc::conflict, "a change of services depends on its caller's address, so that caller must repeat it"});
+    if (is_external(one.edit)) {
+      return asked.replica.service.instances().edit(caller, one.edit, [done](const result<void>& outcome) {
+        outcome ? done({}) : done(registry::refuse(outcome.error()));
+      });
+    }
+    done(registry::refuse(
+        {errc::conflict, "a change of services depends on its caller's address, so that caller must repeat it"}));
   };
   std::visit(
       overloaded{
@@ -120,6 +126,27 @@ void apply_change(const call& asked) {
   make_change(asked, *wanted, *policy, [asked, answer](const registry::admin_result<void>& outcome) {
     outcome ? asked.answer(answer) : asked.refuse(outcome.error().cause);
   });
+}
+
+void apply_changes(const call& asked) {
+  std::vector<catalog::change> changes;
+  const bytes body = bytes_from_base64(asked.body);
+  for (byte_reader in{body}; !in.at_end() || changes.empty();) {
+    auto wanted = catalog::decode(in.blob());
+    if (!wanted || changes.size() == batch_changes_max) {
+      return asked.refuse(
+          {errc::invalid_argument, fmt::format("the body is not a list of 1 to {} changes", batch_changes_max)});
+    }
+    changes.push_back(*std::move(wanted));
+  }
+  // The first failure is the answer.
+  const auto open_count = std::make_shared<std::atomic<std::ptrdiff_t>>(std::ssize(changes));
+  const auto count = [open_count,
+                      done = std::make_shared<responder>(asked.done)](const registry::admin_result<void>& outcome) {
+    if (outcome && --*open_count == 0) (*done)({.body = "{}"});
+    if (!outcome && open_count->exchange(0) > 0) (*done)(to_response(outcome.error().cause));
+  };
+  for (const auto& wanted : changes) make_change(asked, wanted, /*policy=*/{}, count);
 }
 
 }  // namespace muster::api

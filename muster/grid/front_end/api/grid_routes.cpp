@@ -127,6 +127,14 @@ void promote_replica(const call& asked) {
   asked.replica.administration->promote_replica(asked.caller, asked.name, *force, asked.then(list_replicas));
 }
 
+void rejoin_replica(const call& asked) {
+  asked.replica.service.roles().rejoin(asked.name, [asked](const result<replication::serial>& outcome) {
+    asked.replica.service.audit().add({asked.caller, "rejoin_replica", asked.name},
+                                      outcome.map([](auto) { return replication::serial{}; }));
+    outcome ? asked.then(list_replicas)({}) : asked.refuse(outcome.error());
+  });
+}
+
 void pause_takeover(const call& asked) {
   asked.replica.administration->pause_takeover(asked.caller, /*pauses=*/true, asked.then(list_replicas));
 }

@@ -22,6 +22,9 @@ struct response {
   std::string body;      ///< on failure `{"error": SENTENCE, "code": CODE}`
 };
 
+/// The limit of `/api/v1/changes/batch`.
+inline constexpr std::size_t batch_changes_max = 500;
+
 /// Called once, on any thread.
 using responder = std::function<void(response)>;
 
@@ -40,6 +43,7 @@ struct credentials {
   /// Why the header `Host` is refused, if it is. The sender then needs a bearer token, and has no right but that
   /// token's.
   std::optional<error> foreign_host{};
+  bool is_root{false};  ///< `replica` has seen its own `front_end::root_token`
 };
 
 /// Carries a change from a slave to the master. It must not block.

@@ -26,6 +26,13 @@ constexpr route_needs for_master{right::admin, route_kind::change};
 constexpr route_needs for_registrants{right::register_services, route_kind::change};
 constexpr route_needs for_tokens{right::admin, route_kind::change, "0.3"};
 
+constexpr route_needs for_backups{right::admin, route_kind::change, "0.6"};
+
+constexpr route_needs or_root(route_needs needs) {
+  needs.admits_root = true;
+  return needs;
+}
+
 /// Every route that reads takes `at=master`. A slave then passes the request on.
 constexpr std::string_view place_parameter = "at";
 
@@ -35,7 +42,7 @@ void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "o
 /// docs/reference/openapi.yaml describes them.
 constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1", for_readers, list_routes},
-    {"GET", "/api/v1/caller", for_readers, get_caller},
+    {"GET", "/api/v1/caller", or_root(for_readers), get_caller},
     {"GET", "/api/v1/counters", for_readers, get_counters},
     {"GET", "/api/v1/status", for_readers, get_status},
     {"GET", "/api/v1/problems", for_readers, list_problems},
@@ -43,11 +50,15 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/events", for_readers, list_events, {"since", "cursor"}},
     {"GET", "/api/v1/sessions", for_readers, list_sessions},
     {"GET", "/api/v1/tokens", for_admins, list_tokens},
-    {"POST", "/api/v1/tokens/*", for_tokens, create_token, {"right", "hash"}},
+    {"POST", "/api/v1/tokens/*", or_root(for_tokens), create_token, {"right", "hash"}},
     {"DELETE", "/api/v1/tokens/*", for_tokens, remove_token},
     {"GET", "/api/v1/replicas", for_readers, list_replicas},
     {"DELETE", "/api/v1/replicas/*", for_master, forget_replica},
-    {"POST", "/api/v1/replicas/*/promote", {right::admin, route_kind::promotion}, promote_replica, {"force"}},
+    {"POST", "/api/v1/replicas/*/promote", or_root({right::admin, route_kind::promotion}), promote_replica, {"force"}},
+    {"POST", "/api/v1/replicas/*/rejoin", or_root({right::admin, route_kind::promotion, "0.6"}), rejoin_replica},
+    {"POST", "/api/v1/backups/*", for_backups, begin_backup, {"stale"}},
+    {"GET", "/api/v1/backups/*", for_backups, read_backup, {"stale"}},
+    {"DELETE", "/api/v1/backups/*", for_backups, end_backup, {"stale", "saved"}},
     {"POST", "/api/v1/takeover/pause", {right::admin, route_kind::promotion}, pause_takeover},
     {"POST", "/api/v1/takeover/resume", {right::admin, route_kind::promotion}, resume_takeover},
     {"GET", "/api/v1/nodes", for_readers, list_nodes},
@@ -84,6 +95,7 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
     {"GET", "/api/v1/templates", for_admins, get_default_templates},
     {"POST", "/api/v1/changes", {right::admin, route_kind::change, "0.4"}, apply_change, sync_parameters},
+    {"POST", "/api/v1/changes/batch", for_backups, apply_changes},
     {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
     {"GET", "/api/v1/groups/*", for_readers, describe_group},
     {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
@@ -154,12 +166,14 @@ result<const route*> find_route(std::string_view method, const parsed_target& ta
 
 }  // namespace
 
-route_needs needs_of(const request& asked) {
+route_needs needs_of(const request& asked, std::string_view own_replica) {
   const auto target = parse_target(asked.target);
   const auto found = target ? find_route(asked.method, *target) : fail(target.error());
   if (!found) return {};
   auto needs = (*found)->needs;
   if (target->parameters.contains(place_parameter)) return {needs.right, route_kind::change, "0.4"};
+  const bool rejoins_here = (*found)->handler == rejoin_replica && target->segments.at(name_index) == own_replica;
+  if (rejoins_here || flag_of(*target, "stale").value_or(false)) needs.kind = route_kind::local;
   if (target->parameters.contains("grpc") ||
       ((*found)->handler == sync_application && target->parameters.contains("force"))) {
     needs.since = "0.3";

@@ -26,6 +26,12 @@ struct new_token {
   std::string hash{};
 };
 
+/// A backup that a command is reading.
+struct open_backup {
+  registry::row_stream rows;
+  instant used_at;
+};
+
 /// One replica, as the routes see it.
 struct backend {
   const config::registry_settings& settings;
@@ -36,6 +42,9 @@ struct backend {
   /// An empty cursor means the oldest event, and `recent` about the last thousand.
   std::function<result<event_page>(std::string_view cursor)> read_events;
   const metrics::registry_metrics& metrics;
+  std::function<void()> on_backup_saved{[] {}};
+  /// By id. They belong to `strand`.
+  std::shared_ptr<std::map<std::string, open_backup>> backups{std::make_shared<std::map<std::string, open_backup>>()};
   // Only the door for HTTP sets the rest.
   std::function<new_token()> make_token{};
   std::string first_token_file{};  ///< absolute, for commands on this machine
@@ -54,6 +63,7 @@ struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};
   std::string_view since{"0.2"};  ///< the first release whose master understands the request; a literal
+  bool admits_root{false};        ///< see `front_end::root_token`
 };
 
 [[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {
@@ -61,7 +71,7 @@ struct route_needs {
 }
 
 /// A request without a route needs the defaults, and `handle` then says what is wrong with it.
-[[nodiscard]] route_needs needs_of(const request& asked);
+[[nodiscard]] route_needs needs_of(const request& asked, std::string_view own_replica = {});
 
 /// The methods that the path of `target` takes, for the header `Allow`.
 [[nodiscard]] std::string allowed_methods(std::string_view target);

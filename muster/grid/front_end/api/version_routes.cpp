@@ -25,20 +25,6 @@ json::value command_of(const result<IceGrid::ApplicationDescriptor>& version) {
   return texts_json(words);
 }
 
-/// The servers and IceBox services, each of which has a folder for its data.
-std::set<std::string> owners_of_data(const descriptor::contents& contents) {
-  std::set<std::string> out;
-  for (const auto& entry : contents.servers) {
-    out.insert(fmt::format("server '{}'", entry.id));
-    const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get());
-    if (box == nullptr) continue;
-    for (const auto& service : box->services) {
-      if (service.descriptor) out.insert(fmt::format("service '{}' of '{}'", service.descriptor->name, entry.id));
-    }
-  }
-  return out;
-}
-
 struct rollback {
   const catalog::application* stored;
   std::uint64_t version;
@@ -46,9 +32,7 @@ struct rollback {
   descriptor::contents expanded{descriptor::expand_application(wanted)};
 
   [[nodiscard]] std::vector<std::string> deleted_data() const {
-    std::vector<std::string> out;
-    std::ranges::set_difference(owners_of_data(*stored->owned), owners_of_data(expanded), std::back_inserter(out));
-    return out;
+    return descriptor::deleted_data(*stored->owned, expanded);
   }
 
   [[nodiscard]] json::object summary() const {

@@ -15,6 +15,7 @@ constexpr std::size_t forwarded_answer_bytes_max = std::size_t{500} << 10U;
 /// What the operation's parameters lack. An older master ignores it.
 Ice::Context context_of(const api::credentials& sender) {
   Ice::Context out;
+  if (sender.is_root) out["root"] = "1";
   if (sender.is_proxied) out["proxied"] = "1";
   if (sender.granted != api::right::none) out["granted"] = to_string(sender.granted);
   if (!sender.replica.empty()) out["replica"] = sender.replica;
@@ -67,6 +68,7 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
   if (!link) return done(api::to_response({errc::unavailable, "the master is shutting down"}));
   api::credentials sender{std::move(authorization), std::move(address), is_local};
   auto context = current.ctx;
+  sender.is_root = context.contains("root");
   sender.is_proxied = context.contains("proxied");
   sender.granted = api::parse_right(context["granted"]).value_or(api::right::none);
   sender.replica = context["replica"];

@@ -66,6 +66,7 @@ void condition_watch::report(std::string disk_warning) {
   if (watched_.other_disk_warning && !current.has_failing_disk()) {
     if (auto other = watched_.other_disk_warning(); !other.empty()) current.disk_warning = std::move(other);
   }
+  if (!current.has_failing_disk()) watched_.on_sound_disk();
   if (std::exchange(last_, current) != current) on_change_(current);
 }
 

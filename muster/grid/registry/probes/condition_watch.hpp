@@ -20,6 +20,7 @@ class condition_watch {
     std::vector<std::filesystem::path> directories;  ///< it writes only to the first
     ice::own_certificate certificate;
     std::function<std::string()> other_disk_warning{};  ///< optional
+    std::function<void()> on_sound_disk{[] {}};         ///< called after each probe that has found the disk working
   };
 
   /// Calls `on_change` before it returns, and then on its thread.

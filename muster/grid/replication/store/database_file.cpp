@@ -12,7 +12,6 @@
 namespace muster::os {
 namespace {
 
-constexpr const char* unfinished_name = "data.mdb.new";
 constexpr std::uint64_t new_map_bytes_min = std::uint64_t{1} << 20U;
 /// LMDB keeps uncommitted pages on the heap.
 constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{16} << 20U;
@@ -63,8 +62,13 @@ result<void> database_file::select(const char* table, unsigned flags) {
 
 result<void> database_file::append(MDB_val key, const lmdb::sealed_value& value) {
   auto plain = lmdb::value_of(value.content);
-  int status = has_checksums_ ? value.put(txn_.get(), table_, key, MDB_APPEND)
-                              : mdb_put(txn_.get(), table_, &key, &plain, MDB_APPEND);
+  const auto put = [&](unsigned flags) {
+    MDB_val own_key = key;
+    return has_checksums_ ? value.put(txn_.get(), table_, own_key, flags)
+                          : mdb_put(txn_.get(), table_, &own_key, &plain, flags);
+  };
+  int status = put(MDB_APPEND);
+  if (status == MDB_KEYEXIST) status = put(MDB_NOOVERWRITE);
   uncommitted_bytes_ += key.mv_size + plain.mv_size;
   if (status == 0 && uncommitted_bytes_ > uncommitted_bytes_max) {
     uncommitted_bytes_ = 0;
@@ -72,6 +76,21 @@ result<void> database_file::append(MDB_val key, const lmdb::sealed_value& value)
     if (status == 0) status = env_.begin_write(txn_);
   }
   return outcome_of(status);
+}
+
+result<std::uint64_t> database_file::write_rows(std::uint64_t generation, const row_source& rows) {
+  std::uint64_t digest = 0;
+  std::optional<std::uint8_t> selected;
+  const auto written = rows([&](std::uint8_t table, std::uint64_t key, byte_view value) {
+    if (std::exchange(selected, table) != table) {
+      const auto name = database_format::rows_table(generation, table);
+      if (auto opened = select(name.c_str(), MDB_INTEGERKEY); !opened) return opened;
+    }
+    const lmdb::sealed_value row{value, replication::row_checksum(table, key, value)};
+    digest += row.checksum;
+    return append({sizeof key, &key}, row);
+  });
+  return written.map([&] { return digest; });
 }
 
 result<void> database_file::write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records) {

@@ -7,15 +7,21 @@
 #include <string_view>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/replication/store/database_reader.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"
 
 namespace muster::os {
 
+/// Passes all rows to its argument, table by table.
+using row_source = std::function<result<void>(const database_reader::row_visitor&)>;
+
 /// Writes a new `data.mdb`. The file gets that name only when it is complete and durable, so a crash at any instant
 /// leaves either the former file or the new one. The caller has locked the directory, and has closed its database.
 class database_file {
  public:
+  static constexpr const char* unfinished_name = "data.mdb.new";
+
   /// `content_bytes_max` bounds the size of the file.
   [[nodiscard]] static result<database_file> begin(const std::filesystem::path& directory,
                                                    std::uint64_t content_bytes_max);
@@ -28,8 +34,10 @@ class database_file {
   void omit_checksums() noexcept { has_checksums_ = false; }
   /// Creates the table if necessary; null is LMDB's main table. Later records go there.
   [[nodiscard]] result<void> select(const char* table, unsigned flags);
-  /// The keys of a table must rise.
+  /// It is fastest if the keys of a table rise. A key that the table has is an error.
   [[nodiscard]] result<void> append(MDB_val key, const lmdb::sealed_value& value);
+  /// Returns the digest.
+  [[nodiscard]] result<std::uint64_t> write_rows(std::uint64_t generation, const row_source& rows);
   /// Writes a whole table whose keys are names.
   [[nodiscard]] result<void> write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records);
   /// See `file_identity`.

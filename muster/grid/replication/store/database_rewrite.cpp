@@ -12,18 +12,8 @@ using meta_records = std::map<std::string, bytes, std::less<>>;
 
 /// Copies the rows and the log. Returns the digest.
 result<std::uint64_t> copy_content(database_reader& source, const sound_part& part, database_file& target) {
-  std::uint64_t digest = 0;
-  std::optional<std::uint8_t> selected;
-  auto outcome = source.read_rows([&](std::uint8_t table, std::uint64_t key, byte_view value) {
-    if (std::exchange(selected, table) != table) {
-      const auto name = database_format::rows_table(source.generation(), table);
-      if (auto opened = target.select(name.c_str(), MDB_INTEGERKEY); !opened) return opened;
-    }
-    const lmdb::sealed_value row{value, replication::row_checksum(table, key, value)};
-    digest += row.checksum;
-    return target.append({sizeof key, &key}, row);
-  });
-  if (outcome) outcome = target.select(database_format::log_table, MDB_INTEGERKEY);
+  const auto digest = target.write_rows(source.generation(), std::bind_front(&database_reader::read_rows, &source));
+  auto outcome = digest ? target.select(database_format::log_table, MDB_INTEGERKEY) : fail(digest.error());
   if (!outcome) return fail(std::move(outcome).error());
   auto wanted = part.log_from;
   const auto read = source.read_log([&](replication::serial number, byte_view change) {
@@ -33,7 +23,7 @@ result<std::uint64_t> copy_content(database_reader& source, const sound_part& pa
     return outcome = target.append({sizeof key, &key}, {change, change_checksum(number, change)});
   });
   if (outcome) outcome = part.harmless_damage ? source.pages().check_reads() : read;
-  return outcome.map([&] { return digest; });
+  return outcome.map([&] { return *digest; });
 }
 
 result<database_file> begin_copy_of(const database_reader& source, const std::filesystem::path& directory) {

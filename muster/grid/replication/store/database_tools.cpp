@@ -1,5 +1,7 @@
 #include "muster/grid/replication/store/database_tools.hpp"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,6 +11,7 @@
 
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
+#include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/grid/replication/store/database_rewrite.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
@@ -19,7 +22,6 @@ namespace {
 
 /// LMDB's two meta pages at the start of the file. One of them points to the current commit.
 constexpr std::uint64_t meta_pages = 2;
-constexpr const char* revocations_file = "revocations";
 
 /// One state of a database. The transaction keeps a running replica from reusing its pages.
 struct held_database {
@@ -64,16 +66,17 @@ result<held_database> hold_content(const std::filesystem::path& directory) {
               directory.string());
 }
 
-/// A registry leaves these lock files behind when it exits. A directory that has no other files counts as empty.
-bool is_lock_file(const std::filesystem::path& name) {
-  return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb";
+/// A registry leaves lock files behind, and a backup that is killed its unfinished file. A directory that has no other
+/// files counts as empty.
+bool is_leftover(const std::filesystem::path& name) {
+  return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb" || name == database_file::unfinished_name;
 }
 
 result<void> check_empty(const std::filesystem::path& directory, std::string_view purpose) {
   std::error_code failure;
   if (!std::filesystem::exists(directory, failure)) return {};
   for (const auto& entry : std::filesystem::directory_iterator{directory, failure}) {
-    if (!is_lock_file(entry.path().filename())) {
+    if (!is_leftover(entry.path().filename())) {
       return fail(errc::already_exists, "'{}' is not empty: {} needs a new or empty directory", directory.string(),
                   purpose);
     }
@@ -153,12 +156,20 @@ result<database_report> check_database(const std::filesystem::path& directory, r
   return visit_database(directory, visitor).and_then([&] { return measure_database(directory); });
 }
 
+result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder) {
+  if (auto made = make_target_directory(folder); !made) return fail(std::move(made).error());
+  file_descriptor lock{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return fail(errc::locked, "another backup is being written to '{}'", folder.string());
+  }
+  return check_empty(folder, "a backup").map([&] { return std::move(lock); });
+}
+
 result<std::uint64_t> backup_database(const std::filesystem::path& database, const std::filesystem::path& backup,
                                       const damage_report& on_harmless_damage) {
   auto held = hold_content(database);
   if (!held) return fail(std::move(held).error());
-  auto ready = check_empty(backup, "a backup");
-  if (ready) ready = make_target_directory(backup);
+  auto ready = claim_backup_folder(backup);
   return ready ? copy_sound_part(*held->reader, database, backup, on_harmless_damage) : fail(std::move(ready).error());
 }
 

@@ -11,6 +11,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/store.hpp"
+#include "muster/grid/replication/store/data_directory.hpp"
 
 /// The functions behind the `muster db` commands. They may read a database while a replica in another process writes
 /// to it, because LMDB's readers and its writer do not wait for each other. No function changes the database that it
@@ -50,6 +51,11 @@ struct database_report {
 
 /// Passes one consistent state of the database to `visitor`.
 [[nodiscard]] result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor);
+
+inline constexpr const char* revocations_file = "revocations";
+
+/// Creates the folder if necessary, and locks it for as long as the result lives. Fails unless it is empty.
+[[nodiscard]] result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder);
 
 /// Told of damage that a copy leaves out; see `sound_part`.
 using damage_report = std::function<void(const error&)>;

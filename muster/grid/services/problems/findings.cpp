@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "muster/base/shell_word.hpp"
 #include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
@@ -42,8 +43,8 @@ std::optional<finding> find_lost_revocation(std::string_view node, const deploym
     if (trust::includes(*grid.revoked, entry)) continue;
     return finding{kind::revocation_missing,
                    fmt::format("node '{0}' knows that '{1}' was revoked, and this replica does not; if that is true, "
-                               "run `muster nodes revoke {1} --until {2}`",
-                               node, entry.first, entry.second)};
+                               "run `muster nodes revoke {3} --until {2}`",
+                               node, entry.first, entry.second, shell_word(entry.first))};
   }
   return std::nullopt;
 }
@@ -69,7 +70,8 @@ findings examine_replica(const replica_view& replica) {
   };
   if (replica.lacks_master) {
     add(kind::no_master,
-        "reaches no master, so nothing can be changed; bring it back, or use `muster replicas promote`");
+        fmt::format("reaches no master, so nothing can be changed; bring it back, or use `muster replicas promote {}`",
+                    shell_word(replica.name)));
   }
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
@@ -78,11 +80,13 @@ findings examine_replica(const replica_view& replica) {
     add(kind::changes_set_aside,
         fmt::format("has set changes aside that the master lacks; on its machine, `muster db diverged {}` shows them, "
                     "and with --apply or --discard it ends this problem",
-                    replica.undecided_tail));
+                    shell_word(replica.undecided_tail)));
   }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing) {
-    add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");
+    add(kind::slave_missing,
+        fmt::format("is not connected to the master; if it is retired, use `muster replicas forget {}`",
+                    shell_word(replica.name)));
   }
   if (replica.ignores_revocations) {
     add(kind::revocation_missing, "is too old to refuse revoked certificates; upgrade it");
@@ -106,10 +110,10 @@ findings examine_application(const catalog::application& application, const std:
   };
   if (application.rollout &&
       (std::ranges::none_of(replicas, drives) || std::ranges::any_of(replicas, &replica_view::lacks_master))) {
-    out.push_back(
-        {kind::rollout_interrupted,
-         fmt::format("the rollout of application '{}' is interrupted, and {}; use `muster app resume` or `undo`",
-                     application.id(), progress_text(*application.rollout))});
+    out.push_back({kind::rollout_interrupted,
+                   fmt::format("the rollout of application '{0}' is interrupted, and {1}; use `muster app resume {2}` "
+                               "or `muster app undo {2}`",
+                               application.id(), progress_text(*application.rollout), shell_word(application.id()))});
   }
   return out;
 }
@@ -125,9 +129,9 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     out.push_back({kind::node_never_connected,
                    fmt::format("node '{}' has servers, but has not connected since this replica started", name)});
   } else if (is_lost) {
-    out.push_back(
-        {kind::agent_missing,
-         fmt::format("agent '{}' has gone without a farewell; if it is retired, use `muster nodes forget`", name)});
+    out.push_back({kind::agent_missing,
+                   fmt::format("agent '{}' has gone without a farewell; if it is retired, use `muster nodes forget {}`",
+                               name, shell_word(name))});
   }
   if (const auto* text = grid.complaints.get(name)) out.push_back({kind::other_grid, *text});
   if (const auto* text = grid.rivals.get(name)) out.push_back({kind::name_conflict, *text});

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <string>
+
+#include "apps/commands/operate/api_client.hpp"
+#include "muster/base/base64.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
+#include "muster/grid/registry/backup.hpp"
+
+namespace muster::apps::backup {
+
+/// One state of the master, or of any replica, which that replica keeps from `begin` to `end`.
+class download {
+ public:
+  explicit download(const operate::api_client& source) : source_{source} {}
+
+  /// Returns what the replica says of that state.
+  [[nodiscard]] result<boost::json::value> begin(bool may_be_stale) {
+    place_ = {{"stale", may_be_stale ? "true" : "false"}};
+    return source_.call("POST", {"backups", id_}, place_);
+  }
+  [[nodiscard]] result<void> read(const registry::row_sink& take) const {
+    const auto rows_of = [](const boost::json::value& part) { return bytes_from_base64(operate::field(part, "rows")); };
+    return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).map(rows_of); }, take);
+  }
+  /// With `is_saved`, the replica notes the time for its metric.
+  void end(bool is_saved) const {
+    (void)source_.call("DELETE", {"backups", id_}, {place_.front(), {"saved", is_saved ? "true" : "false"}});
+  }
+
+ private:
+  const operate::api_client& source_;
+  const std::string id_{os::hash_of_token(os::make_bearer_token())};
+  operate::pairs place_;
+};
+
+}  // namespace muster::apps::backup

@@ -1,0 +1,126 @@
+#include <unistd.h>
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <functional>
+#include <map>
+
+#include <fmt/ranges.h>
+
+#include "apps/commands/backup/commands.hpp"
+#include "apps/commands/backup/download.hpp"
+#include "apps/commands/backup/restorer.hpp"
+#include "apps/common/print_result.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/grid/front_end/api/application_change.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/registry/database_content.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
+
+namespace muster::apps::backup {
+namespace {
+
+using transfer::restore_step;
+
+constexpr std::array step_kind_names{"application", "object", "external node"};
+constexpr std::array step_verbs{"add", "change", "remove", "skip"};
+
+result<catalog::state> read_saved_state(const std::string& folder) {
+  registry::database_content content;
+  if (const auto read = os::visit_database(folder, content); !read) return fail(read.error());
+  if (!content.decoded_meta().history.has_database()) {
+    return fail(errc::not_found, "'{}' has no data of a grid", folder);
+  }
+  return content.take_state();
+}
+
+result<catalog::state> read_current_state(const operate::api_client& master) {
+  download data{master};
+  if (const auto begun = data.begin(/*may_be_stale=*/false); !begun) return fail(begun.error());
+  catalog::loader rows;
+  const auto read = data.read(std::bind_front(&catalog::loader::add, &rows));
+  data.end(/*is_saved=*/false);
+  return read.and_then([&] { return rows.finish(); });
+}
+
+/// The servers that a step adds to an application that exists, or gives another descriptor.
+std::vector<std::string> servers_touched_by(const restore_step& step, const catalog::state& current) {
+  const auto* sync = step.changes.empty() ? nullptr : std::get_if<catalog::sync_application>(&step.changes.front());
+  if (sync == nullptr) return {};
+  auto servers = descriptor::difference_of(*current.find_application(step.subject)->owned,
+                                           descriptor::expand_application(*sync->descriptor));
+  for (const auto* more : {&servers.restarted, &servers.changed})
+    servers.added.insert(servers.added.end(), more->begin(), more->end());
+  return std::move(servers.added);
+}
+
+void print_steps(std::span<const restore_step> steps, const catalog::state& current) {
+  constexpr std::size_t lines_max = 20;  // of one verb and kind, except for applications
+  std::map<std::pair<std::string_view, std::string_view>, std::size_t> counts;
+  for (const auto& step : steps) {
+    const char* verb = step_verbs.at(static_cast<std::size_t>(step.verb));
+    const char* kind = step_kind_names.at(static_cast<std::size_t>(step.subject_kind));
+    if (step.subject_kind != restore_step::kind::application && ++counts[{verb, kind}] > lines_max) continue;
+    auto text = fmt::format("{} {} {}", verb, kind, step.subject);
+    if (const auto servers = servers_touched_by(step, current); !servers.empty()) {
+      text += fmt::format("; deploys {}", fmt::join(servers, ", "));
+    }
+    if (!step.removed_parts.empty()) text += fmt::format("; removes {}", fmt::join(step.removed_parts, ", "));
+    fmt::print("{}\n", printable(text));
+  }
+  for (const auto& [what, count] : counts) {
+    if (count > lines_max) fmt::print("{} {} more {}s; --json lists all\n", what.first, count - lines_max, what.second);
+  }
+}
+
+boost::json::object steps_json(std::span<const restore_step> steps, const catalog::state& current) {
+  boost::json::array out;
+  for (const auto& step : steps) {
+    out.emplace_back(boost::json::object{{"action", step_verbs.at(static_cast<std::size_t>(step.verb))},
+                                         {"kind", step_kind_names.at(static_cast<std::size_t>(step.subject_kind))},
+                                         {"name", api::to_json_text(step.subject)},
+                                         {"deploys", api::texts_json(servers_touched_by(step, current))},
+                                         {"removes", api::texts_json(step.removed_parts)}});
+  }
+  return {{"differences", std::move(out)}};
+}
+
+extern "C" void report_interrupted_restore(int signal) {
+  constexpr char text[] =
+      "muster backup restore: interrupted, so the restore is incomplete; repeat the command\n";  // NOLINT(*-c-arrays)
+  (void)!::write(STDERR_FILENO, text, sizeof text - 1);
+  ::_exit(128 + signal);
+}
+
+}  // namespace
+
+result<int> restore(const operate::command_line& line, const operate::api_client& registry) {
+  const auto saved = read_saved_state(line.name);
+  const auto current = saved ? read_current_state(registry) : fail(saved.error());
+  const auto steps = current ? transfer::plan_restore(*current, *saved, option_of(line, "app")) : fail(current.error());
+  if (!steps) return fail(steps.error().code, "{}; nothing has changed", steps.error().message);
+  for (const int signal : {SIGINT, SIGTERM}) (void)std::signal(signal, report_interrupted_restore);
+  line.writes_json ? print_result(/*writes_json=*/true, steps_json(*steps, *current), /*text=*/{})
+                   : print_steps(*steps, *current);
+  (void)std::fflush(stdout);
+
+  const bool lacks_force = !option_of(line, "force") && std::ranges::any_of(*steps, &restore_step::removes);
+  std::string_view summary = "restored";
+  if (steps->empty()) {
+    summary = "nothing differs";
+  } else if (option_of(line, "dry-run")) {
+    summary = lacks_force ? "nothing has changed; the removals would need --force" : "nothing has changed";
+  } else if (lacks_force) {
+    return fail(errc::conflict, "the removals need --force; nothing has changed");
+  } else if (const auto failures = carry_out(*steps, *current, registry); !failures.empty()) {
+    for (const auto& failure : failures) print_error(line.program, printable(failure.message));
+    return fail(errc::conflict, "the restore is incomplete; repeat the command when the cause is gone");
+  } else if (std::ranges::count(*steps, restore_step::action::skip, &restore_step::verb) != 0) {
+    return fail(errc::invalid_argument,
+                "all is restored but the skipped applications, which are invalid in the backup");
+  }
+  if (!line.writes_json) fmt::print("{}\n", summary);
+  return 0;
+}
+
+}  // namespace muster::apps::backup

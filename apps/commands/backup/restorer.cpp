@@ -1,0 +1,93 @@
+#include <chrono>
+#include <future>
+#include <utility>
+
+#include "apps/commands/backup/restorer.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "muster/base/base64.hpp"
+#include "muster/base/control_characters.hpp"
+#include "muster/grid/registry/update_policy.hpp"
+
+namespace muster::apps::backup {
+namespace {
+
+using transfer::restore_step;
+
+/// Gathers small changes, so that they share a request and a commit.
+class change_batch {
+ public:
+  explicit change_batch(const operate::api_client& master) : master_{master} {}
+
+  [[nodiscard]] result<void> add(std::span<const catalog::change> changes) {
+    constexpr std::size_t bytes_max = std::size_t{128} << 10U;
+    for (const auto& change : changes) {
+      body_.blob(catalog::encode(change));
+      if (++count_ < api::batch_changes_max && body_.written_bytes() < bytes_max) continue;
+      if (auto sent = send(); !sent) return sent;
+    }
+    return {};
+  }
+  [[nodiscard]] result<void> send() {
+    if (std::exchange(count_, 0) == 0) return {};
+    return master_
+        .call("POST", {"changes", "batch"}, /*parameters=*/{}, bytes_to_base64(std::exchange(body_, {}).take()))
+        .map([](const auto&) {});
+  }
+
+ private:
+  const operate::api_client& master_;
+  byte_writer body_;
+  std::size_t count_{0};
+};
+
+/// `before` is null for an application that is added.
+result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
+                                            const operate::api_client& master) {
+  operate::pairs parameters{{"allow-down", "true"}};
+  if (const auto* sync = std::get_if<catalog::sync_application>(&step.changes.front())) {
+    if (before->rollout) return master.call("POST", {"applications", step.subject, "resume"}, parameters);
+    if (catalog::check_can_roll(*before->owned, descriptor::expand_application(*sync->descriptor))) {
+      parameters.emplace_back("rolling", "true");
+    }
+  }
+  parameters.insert(parameters.end(), {{"wait", "true"}, {"if-tag", registry::tag_of(before)}});
+  return master.call("POST", {"changes"}, parameters, bytes_to_base64(catalog::encode(step.changes.front())));
+}
+
+result<void> restore_application(const restore_step& step, const catalog::state& planned_from,
+                                 const operate::api_client& master) {
+  auto answer = std::async(std::launch::async,
+                           [&] { return send_application(step, planned_from.find_application(step.subject), master); });
+  // A rollout has no timeout, but it fails together with a read that gets no answer.
+  while (answer.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
+    (void)master.call("GET", {"counters"}, {{"at", "master"}});
+  const auto outcome = answer.get();
+  return outcome ? result<void>{}
+                 : fail(outcome.error().code, "application '{}': {}", step.subject, outcome.error().message);
+}
+
+}  // namespace
+
+std::vector<error> carry_out(std::span<const restore_step> steps, const catalog::state& planned_from,
+                             const operate::api_client& master) {
+  std::vector<error> failures;
+  const auto succeeds = [&](const result<void>& outcome) {
+    if (!outcome) failures.push_back(outcome.error());
+    return outcome.has_value();
+  };
+  change_batch batch{master};
+  for (const restore_step& step : steps) {
+    if (step.changes.empty() || (step.verb == restore_step::action::remove && !failures.empty())) continue;
+    const bool is_small = step.subject_kind != restore_step::kind::application;
+    if (!succeeds(is_small ? batch.add(step.changes) : batch.send())) return failures;
+    if (is_small) continue;
+    operate::show_progress(printable(fmt::format("restoring application {} ...", step.subject)));
+    const bool is_restored = succeeds(restore_application(step, planned_from, master));
+    operate::show_progress({});
+    if (!is_restored && failures.back().code != errc::conflict) return failures;
+  }
+  succeeds(batch.send());
+  return failures;
+}
+
+}  // namespace muster::apps::backup

@@ -1,0 +1,192 @@
+#include "muster/grid/catalog/transfer/restore_plan.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "muster/base/shell_word.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/service_codec.hpp"
+
+namespace muster::transfer {
+namespace {
+
+using step_kind = restore_step::kind;
+using step_action = restore_step::action;
+using restore_steps = std::vector<restore_step>;
+
+result<void> plan_application(const catalog::state& current, const catalog::application& saved, restore_steps& out) {
+  const std::shared_ptr<const IceGrid::ApplicationDescriptor> wanted{saved.info, &saved.info->descriptor};
+  const auto* const now = current.find_application(wanted->name);
+  const bool is_same =
+      now != nullptr &&
+      descriptor::encode(now->rollout ? *now->rollout->target : now->info->descriptor) == descriptor::encode(*wanted);
+  if (!is_same && !saved.owned->problems.empty()) {
+    out.push_back({step_kind::application, step_action::skip, wanted->name, /*changes=*/{}});
+    return {};
+  }
+  if (now == nullptr) {
+    out.push_back({step_kind::application,
+                   step_action::add,
+                   wanted->name,
+                   {catalog::add_application{saved.info->uuid, /*edit=*/{}, wanted}}});
+    return {};
+  }
+  if (now->rollout && (!is_same || !now->rollout->failure.empty())) {
+    return fail(errc::conflict,
+                "application '{}' has an unfinished rollout; wait for its end, or run `muster app undo {}`",
+                wanted->name, shell_word(wanted->name));
+  }
+  if (is_same && !now->rollout) return {};
+  out.push_back({step_kind::application,
+                 step_action::change,
+                 wanted->name,
+                 {catalog::sync_application{/*edit=*/{}, wanted}},
+                 descriptor::deleted_data(*now->owned, descriptor::expand_application(*wanted))});
+  return {};
+}
+
+/// Null if an application deploys the object.
+const catalog::object* find_registered(const catalog::state& stored, catalog::identity_view id) {
+  const auto* const found = stored.find_object(id);
+  return found != nullptr && !found->is_deployed() ? found : nullptr;
+}
+
+void plan_objects(const catalog::state& current, const catalog::state& saved, restore_steps& out) {
+  for (const auto& object : saved.objects()) {
+    const auto* const now = find_registered(current, object.identity());
+    const bool keeps_type = now != nullptr && now->type() == object.type();
+    if (object.is_deployed() || (keeps_type && std::ranges::equal(now->proxy(), object.proxy()))) continue;
+    auto proxy = catalog::encoded_proxy::read(object.proxy()).value();
+    std::vector<catalog::change> changes;
+    if (keeps_type) {
+      changes.emplace_back(catalog::update_object{std::move(proxy)});
+    } else {
+      if (now != nullptr) changes.emplace_back(catalog::remove_object{to_identity(object.identity())});
+      changes.emplace_back(catalog::add_object{std::string{object.type()}, std::move(proxy)});
+    }
+    out.push_back({step_kind::object, now != nullptr ? step_action::change : step_action::add,
+                   catalog::to_text(object.identity()), std::move(changes)});
+  }
+  for (const auto& object : current.objects()) {
+    if (object.is_deployed() || find_registered(saved, object.identity()) != nullptr) continue;
+    out.push_back({step_kind::object,
+                   step_action::remove,
+                   catalog::to_text(object.identity()),
+                   {catalog::remove_object{to_identity(object.identity())}}});
+  }
+}
+
+/// One edit for the node, and one for each of its instances.
+std::vector<catalog::register_external> registrations_of(const catalog::hosted& content) {
+  auto [host, instances] = listing_of(content);
+  const auto take_checks = [](const std::string& instance, std::vector<catalog::service_check>& checks) {
+    std::vector<catalog::put_check> taken;
+    for (auto& check : std::exchange(checks, {})) taken.push_back({instance, std::move(check)});
+    return taken;
+  };
+  auto own_checks = take_checks(/*instance=*/{}, host.checks);
+  std::vector<catalog::register_external> out{{.host = host, .checks = std::move(own_checks)}};
+  for (auto& record : instances) {
+    auto checks = take_checks(record.instance.id, record.checks);
+    out.push_back({host, /*keeps_host=*/true, std::move(record), std::move(checks)});
+  }
+  return out;
+}
+
+void plan_node(const catalog::state& current, const catalog::hosted& saved, restore_steps& out) {
+  const std::string& name = saved.host->name;
+  const auto* const now = current.services().external_hosts.get(name);
+  restore_step step{step_kind::node, now != nullptr ? step_action::change : step_action::add, name, /*changes=*/{}};
+  std::set<std::string> saved_checks;
+  for (const auto& edit : registrations_of(saved)) {
+    for (const auto& one : edit.checks) saved_checks.insert(one.check.definition.id);
+    catalog::change change = catalog::change_services{.edit = edit};
+    if (!changes_nothing(current, change)) step.changes.push_back(std::move(change));
+  }
+  const auto remove = [&](const std::string& instance, const std::string& check) {
+    step.changes.emplace_back(catalog::change_services{.edit = catalog::deregister_external{name, instance, check}});
+    step.removed_parts.push_back(fmt::format("{} '{}'", check.empty() ? "instance" : "check", instance + check));
+  };
+  for (const auto& edit : now != nullptr ? registrations_of(now->content) : std::vector<catalog::register_external>{}) {
+    if (edit.instance && saved.instances.get(edit.instance->instance.id) == nullptr) {
+      remove(edit.instance->instance.id, /*check=*/{});
+      continue;
+    }
+    for (const auto& one : edit.checks) {
+      if (!saved_checks.contains(one.check.definition.id)) remove(/*instance=*/{}, one.check.definition.id);
+    }
+  }
+  if (!step.changes.empty()) out.push_back(std::move(step));
+}
+
+result<void> plan_all(const catalog::state& current, const catalog::state& saved, restore_steps& out) {
+  for (const auto& application : saved.applications()) {
+    if (auto planned = plan_application(current, application, out); !planned) return planned;
+  }
+  for (const auto& application : current.applications()) {
+    const std::string name{application.id()};
+    if (saved.find_application(name) == nullptr) {
+      out.push_back({step_kind::application, step_action::remove, name, {catalog::remove_application{name}}});
+    }
+  }
+  plan_objects(current, saved, out);
+  for (const auto& node : saved.services().external_hosts) plan_node(current, node.value.content, out);
+  for (const auto& node : current.services().external_hosts) {
+    const std::string name{node.id()};
+    if (saved.services().external_hosts.get(name) != nullptr) continue;
+    out.push_back({step_kind::node,
+                   step_action::remove,
+                   name,
+                   {catalog::change_services{.edit = catalog::deregister_external{name}}}});
+  }
+  return {};
+}
+
+/// A step may need a name that a later one frees, or a group that a later one adds. It is then tried again.
+result<restore_steps> in_working_order(catalog::state rehearsed, restore_steps open) {
+  std::uint64_t serial = std::uint64_t{1} << 62U;  // above the keys of all rows
+  const auto rehearse = [&](const restore_step& step) -> result<void> {
+    auto next = rehearsed;
+    std::vector<catalog::row> unused_rows;
+    for (const auto& change : step.changes) {
+      const auto applied = catalog::apply(next, change, ++serial, unused_rows);
+      if (!applied) return fail(errc::conflict, "'{}' cannot be restored: {}", step.subject, applied.error().message);
+    }
+    rehearsed = std::move(next);
+    return {};
+  };
+  restore_steps out;
+  out.reserve(open.size());
+  while (!open.empty()) {
+    const std::size_t count = open.size();
+    for (auto& step : std::exchange(open, {})) (rehearse(step) ? out : open).push_back(std::move(step));
+    if (open.size() == count) return fail(rehearse(open.front()).error());
+  }
+  return out;
+}
+
+}  // namespace
+
+result<std::vector<restore_step>> plan_restore(const catalog::state& current, const catalog::state& saved,
+                                               const std::optional<std::string>& application) {
+  const auto* const chosen = application ? saved.find_application(*application) : nullptr;
+  if (application && chosen == nullptr) {
+    return fail(errc::not_found, "the backup has no application '{}'", *application);
+  }
+  restore_steps steps;
+  const auto planned = chosen != nullptr ? plan_application(current, *chosen, steps) : plan_all(current, saved, steps);
+  if (!planned) return fail(planned.error());
+  // Programs may need the objects and the nodes when they start.
+  std::ranges::sort(steps, {}, [](const restore_step& step) {
+    return std::tuple{step.verb == step_action::remove, step.subject_kind == step_kind::application, step.subject_kind,
+                      std::string_view{step.subject}};
+  });
+  return in_working_order(current, std::move(steps));
+}
+
+}  // namespace muster::transfer

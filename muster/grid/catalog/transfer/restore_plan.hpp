@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/state.hpp"
+
+namespace muster::transfer {
+
+/// The changes that make one application, object or external node as it is in a backup.
+struct restore_step {
+  enum class kind : std::uint8_t { application, object, node };
+  /// An early release may have stored an application that no master accepts today. Its step is a `skip`, without
+  /// changes.
+  enum class action : std::uint8_t { add, change, remove, skip };
+
+  restore_step::kind subject_kind;
+  restore_step::action verb;
+  std::string subject;
+  std::vector<catalog::change> changes;
+  std::vector<std::string> removed_parts{};  ///< of a subject that changes, such as "server 'web-3'"
+
+  [[nodiscard]] bool removes() const noexcept { return verb == action::remove || !removed_parts.empty(); }
+};
+
+/// The steps from `current` to `saved`, or to its one `application`. They have been tried in this order on a copy of
+/// `current`, and removals come as late as they can. Fails if no order works, or if an application has an unfinished
+/// rollout to another descriptor than the saved one.
+[[nodiscard]] result<std::vector<restore_step>> plan_restore(const catalog::state& current, const catalog::state& saved,
+                                                             const std::optional<std::string>& application = {});
+
+}  // namespace muster::transfer

@@ -1,0 +1,64 @@
+// The routes through which `muster backup` reads one state of a replica, in parts that can pass through a slave.
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "muster/base/base64.hpp"
+#include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/node/protocol/envelope.hpp"
+
+namespace muster::api {
+namespace {
+
+constexpr std::size_t backup_part_bytes = std::size_t{256} << 10U;
+/// Each keeps a former state in memory, also after its command was killed. A further one ends the one that has waited
+/// longest.
+constexpr std::size_t open_backups_max = 4;
+
+void keep_backup(const call& asked, const registry::backup& taken) {
+  auto& open = *asked.replica.backups;
+  if (open.size() >= open_backups_max) {
+    open.erase(std::ranges::min_element(open, {}, [](const auto& one) { return one.second.used_at; }));
+  }
+  open.insert_or_assign(asked.name, open_backup{registry::row_stream{taken.state}, asked.replica.strand.now()});
+  const auto& settings = asked.replica.settings;
+  const bytes revocations =
+      taken.revoked.empty() ? bytes{} : envelope::seal(uuid{}, trust::encode_revocations(taken.revoked));
+  asked.answer(json::object{{"instance", text(settings.instance_name)},
+                            {"replica", text(settings.replica_name)},
+                            {"last_change", taken.meta.history.last.value()},
+                            {"bytes_max", settings.database.map_bytes_max},
+                            {"meta", bytes_to_base64(encode(taken.meta))},
+                            {"revocations", bytes_to_base64(revocations)}});
+}
+
+}  // namespace
+
+void begin_backup(const call& asked) {
+  const auto may_be_stale = asked.flag("stale");
+  if (!may_be_stale) return asked.refuse(may_be_stale.error());
+  registry::take_backup(asked.replica.service, *may_be_stale, [asked](const result<registry::backup>& taken) {
+    const auto posted =
+        taken ? asked.replica.strand.try_post([asked, taken] { keep_backup(asked, *taken); }) : fail(taken.error());
+    if (!posted) asked.refuse(posted.error());
+  });
+}
+
+void read_backup(const call& asked) {
+  const auto found = asked.replica.backups->find(asked.name);
+  if (found == asked.replica.backups->end()) {
+    return asked.refuse({errc::not_found, "another replica answers now, or too many backups run at once; try again"});
+  }
+  found->second.used_at = asked.replica.strand.now();
+  asked.answer(json::object{{"rows", bytes_to_base64(found->second.rows.next(backup_part_bytes))}});
+}
+
+void end_backup(const call& asked) {
+  const auto is_saved = asked.flag("saved");
+  if (!is_saved) return asked.refuse(is_saved.error());
+  if (asked.replica.backups->erase(asked.name) != 0 && *is_saved) asked.replica.on_backup_saved();
+  asked.answer(json::object{});
+}
+
+}  // namespace muster::api

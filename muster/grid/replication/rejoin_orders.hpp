@@ -1,0 +1,45 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "muster/grid/replication/shared_state.hpp"
+
+namespace muster::replication {
+
+/// A master's side of `muster replicas rejoin`. It has no session with a replica that it refuses, so it waits until
+/// that replica says anything, and sends the order on the same connection.
+class rejoin_orders {
+ public:
+  explicit rejoin_orders(shared_state& shared) noexcept : shared_{shared} {}
+
+  void handle_request(ticket id, const std::string& name, instant now);
+  /// Called with what each other replica says about itself.
+  void observe(peer_id from, const self_description& other);
+  void handle_answer(const rejoin& answer, instant now);
+  /// Call it after each input. Returns true if the master should call on the other replicas.
+  [[nodiscard]] bool proceed(instant now);
+  /// Ends all orders.
+  void interrupt();
+  [[nodiscard]] instant next_deadline() const noexcept { return by_name_.empty() ? instant_never : next_round_; }
+
+ private:
+  struct order {
+    ticket caller;
+    uuid id;
+    instant deadline;
+    uuid process{};  ///< the first with the name that was heard; one that starts later has not been asked
+    peer_id peer{};
+  };
+  using order_map = std::map<std::string, order>;
+
+  void send(const order& open_order) const;
+  void finish(order_map::iterator done, const result<void>& outcome);
+
+  shared_state& shared_;
+  order_map by_name_;
+  instant next_round_{};
+};
+
+}  // namespace muster::replication
