@@ -15,7 +15,7 @@ decoded_messages effect_of(const bytes& message) {
 
 bool ends_connection(const bytes& message) {
   decoded_messages out;
-  return !message_decoder{1024}.decode(message, out) && out == decoded_messages{};
+  return !message_decoder{1024}.decode(message, out) && out.frames.empty() && out.replies.empty();
 }
 
 bytes reply_with(char status, const std::string& content) { return ice_message(2, ice_int(7) + status + content); }

@@ -188,7 +188,8 @@ class RolesTest(AgentTest):
         slave = self.grid.add_server("b", founder).start()
         token = founder.token
         self.assertEqual(stat.S_IMODE((founder.data / "admin-token").stat().st_mode), 0o600)
-        self.assertEqual({path.name for path in founder.data.iterdir()}, {"node", "output", "registry", "admin-token"})
+        self.assertEqual({path.name for path in founder.data.iterdir()},
+                         {"node", "output", "registry", "admin-token", "root-token"})
         self.assertFalse((slave.data / "admin-token").exists())
         self.assertIn("admin", founder.muster("token", "list"))
         self.assertIn("MUSTER_TOKEN", slave.muster("token", "list", status=1))

@@ -65,7 +65,8 @@ class ApiTest(OperatorTest):
         self.assertEqual({OPERATIONS[key]["operationId"] for key in OPERATIONS.keys() - api.answered},
                          {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons",
                           "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange", "forgetNode",
-                          "revokeNode", "listRevocations"})
+                          "revokeNode", "listRevocations", "rejoinReplica", "beginBackup", "readBackup", "endBackup",
+                          "applyChanges"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

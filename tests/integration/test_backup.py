@@ -38,7 +38,8 @@ class AgentsTest(FoundedGridTest):
         self.founder.muster("token", "remove", "leaked")
         self.founder.muster("app", "remove", "gone")
         self.deploy("trial")
-        self.assertIn("add application gone\nremove application trial\n", self.backup("restore", "--dry-run"))
+        self.assertIn("add application gone; deploys gone-1 on n\nremove application trial\n",
+                      self.backup("restore", "--dry-run"))
         self.assertIn("need --force", self.backup("restore", status=1))
         self.assertEqual(self.applications(), ["trial", "web"])
         self.backup("restore", "--app", "gone")
@@ -67,6 +68,16 @@ class AgentsTest(FoundedGridTest):
         self.backup("restore", "--force")
         self.assertEqual(self.backup("restore"), "nothing differs\n")
         self.assertEqual(len(self.slave.api().get("/applications/shop/versions")), 3)
+
+    def test_a_restore_does_not_move_a_healthy_program_to_a_dead_machine(self):
+        other = self.add("m", "--run-programs", self.founder).start()
+        self.deploy("shop", other)
+        self.backup("save")
+        self.founder.muster("app", "remove", "shop")
+        pid = self.deploy("shop")
+        other.stop()
+        self.assertIn("cannot run on 'm'", self.backup("restore", "--force", status=1))
+        self.assertTrue(is_alive(pid))
 
     def test_external_nodes_are_restored_and_registered_instances_stay(self):
         def register(node, instance, port):
@@ -162,7 +173,7 @@ class RegistryTest(unittest.TestCase):
                 self.saved.mkdir()
                 load_dump(self.saved, dump.read_text())
                 has_invalid_applications = dump.parent.name == "d0d1d53"
-                self.backup("restore", "--force", status=int(has_invalid_applications))
+                self.backup("restore", "--force", "--allow-down", status=int(has_invalid_applications))
                 left = json.loads(self.backup("restore", "--dry-run", "--json"))["differences"]
                 self.assertEqual({one["action"] for one in left}, {"skip"} if has_invalid_applications else set())
                 self.assertTrue(muster("app", "list", "--locator", self.grid.locator))

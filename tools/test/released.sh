@@ -29,7 +29,7 @@ need_released() { # need_released VARIABLE COMMIT
 extract_released() { # extract_released COMMIT FOLDER
   git cat-file -e "$1^{commit}" 2>/dev/null ||
     GIT_TERMINAL_PROMPT=0 git fetch --quiet --depth=1 origin "$1" 2>/dev/null ||
-    die "this needs the released commit $1; it is neither in this clone nor at its origin"
+    die "the benchmarks and the upgrade tests need the released commit $1; it is neither in this clone nor at its origin"
   git archive "$1" | tar -x -C "$2"
 }
 

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <functional>
 #include <map>
+#include <set>
 
 #include <fmt/ranges.h>
 
@@ -12,7 +13,6 @@
 #include "apps/commands/backup/restorer.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/grid/front_end/api/application_change.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/registry/database_content.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
@@ -43,15 +43,44 @@ result<catalog::state> read_current_state(const operate::api_client& master) {
   return read.and_then([&] { return rows.finish(); });
 }
 
-/// The servers that a step adds to an application that exists, or gives another descriptor.
-std::vector<std::string> servers_touched_by(const restore_step& step, const catalog::state& current) {
-  const auto* sync = step.changes.empty() ? nullptr : std::get_if<catalog::sync_application>(&step.changes.front());
-  if (sync == nullptr) return {};
-  auto servers = descriptor::difference_of(*current.find_application(step.subject)->owned,
-                                           descriptor::expand_application(*sync->descriptor));
-  for (const auto* more : {&servers.restarted, &servers.changed})
-    servers.added.insert(servers.added.end(), more->begin(), more->end());
-  return std::move(servers.added);
+/// The servers that a step adds, or gives another descriptor.
+std::vector<descriptor::server_entry> servers_deployed_by(const restore_step& step, const catalog::state& current) {
+  const auto* first = step.changes.empty() ? nullptr : &step.changes.front();
+  const auto* added = std::get_if<catalog::add_application>(first);
+  const auto* changed = std::get_if<catalog::sync_application>(first);
+  if (added == nullptr && changed == nullptr) return {};
+  auto servers = descriptor::expand_application(*(added != nullptr ? added->descriptor : changed->descriptor)).servers;
+  std::erase_if(servers, [&](const auto& server) {
+    const auto* now = current.find_server(server.id);
+    return now != nullptr && now->entry == server;
+  });
+  return servers;
+}
+
+std::vector<std::string> deployments_of(const restore_step& step, const catalog::state& current) {
+  std::vector<std::string> out;
+  for (const auto& server : servers_deployed_by(step, current)) out.push_back(server.id + " on " + server.node);
+  return out;
+}
+
+/// Fails if the steps need an option that the line lacks. A server that moves to a dead node would stop where it runs.
+result<void> check_consent(std::span<const restore_step> steps, const catalog::state& current,
+                           const operate::command_line& line, const operate::api_client& master) {
+  if (!option_of(line, "force") && std::ranges::any_of(steps, &restore_step::removes)) {
+    return fail(errc::conflict, "the removals need --force");
+  }
+  if (option_of(line, "allow-down")) return {};
+  std::set<std::string> absent;
+  for (const auto& step : steps) {
+    for (const auto& server : servers_deployed_by(step, current)) absent.insert(server.node);
+  }
+  const auto nodes = master.call("GET", {"nodes"});
+  if (!nodes) return fail(nodes.error());
+  for (const auto& node : nodes->as_array()) {
+    if (operate::field(node, "state") == "up") absent.erase(operate::field(node, "name"));
+  }
+  if (absent.empty()) return {};
+  return fail(errc::conflict, "servers cannot run on '{}' now, so this needs --allow-down", fmt::join(absent, "', '"));
 }
 
 void print_steps(std::span<const restore_step> steps, const catalog::state& current) {
@@ -62,7 +91,7 @@ void print_steps(std::span<const restore_step> steps, const catalog::state& curr
     const char* kind = step_kind_names.at(static_cast<std::size_t>(step.subject_kind));
     if (step.subject_kind != restore_step::kind::application && ++counts[{verb, kind}] > lines_max) continue;
     auto text = fmt::format("{} {} {}", verb, kind, step.subject);
-    if (const auto servers = servers_touched_by(step, current); !servers.empty()) {
+    if (const auto servers = deployments_of(step, current); !servers.empty()) {
       text += fmt::format("; deploys {}", fmt::join(servers, ", "));
     }
     if (!step.removed_parts.empty()) text += fmt::format("; removes {}", fmt::join(step.removed_parts, ", "));
@@ -79,7 +108,7 @@ boost::json::object steps_json(std::span<const restore_step> steps, const catalo
     out.emplace_back(boost::json::object{{"action", step_verbs.at(static_cast<std::size_t>(step.verb))},
                                          {"kind", step_kind_names.at(static_cast<std::size_t>(step.subject_kind))},
                                          {"name", api::to_json_text(step.subject)},
-                                         {"deploys", api::texts_json(servers_touched_by(step, current))},
+                                         {"deploys", api::texts_json(deployments_of(step, current))},
                                          {"removes", api::texts_json(step.removed_parts)}});
   }
   return {{"differences", std::move(out)}};
@@ -104,14 +133,14 @@ result<int> restore(const operate::command_line& line, const operate::api_client
                    : print_steps(*steps, *current);
   (void)std::fflush(stdout);
 
-  const bool lacks_force = !option_of(line, "force") && std::ranges::any_of(*steps, &restore_step::removes);
-  std::string_view summary = "restored";
+  const auto consent = check_consent(*steps, *current, line, registry);
+  std::string summary = "restored";
   if (steps->empty()) {
     summary = "nothing differs";
   } else if (option_of(line, "dry-run")) {
-    summary = lacks_force ? "nothing has changed; the removals would need --force" : "nothing has changed";
-  } else if (lacks_force) {
-    return fail(errc::conflict, "the removals need --force; nothing has changed");
+    summary = (consent ? "" : printable(consent.error().message) + "; ") + "nothing has changed";
+  } else if (!consent) {
+    return fail(errc::conflict, "{}; nothing has changed", consent.error().message);
   } else if (const auto failures = carry_out(*steps, *current, registry); !failures.empty()) {
     for (const auto& failure : failures) print_error(line.program, printable(failure.message));
     return fail(errc::conflict, "the restore is incomplete; repeat the command when the cause is gone");

@@ -216,6 +216,7 @@ void add_backup_options(verb_parser& parser, const operate_row& row, operate_com
   }
   parser.add_operand("DIR", line.name, "A backup of `muster backup save` or `muster db backup`.");
   add_parameter(parser, line.parameters, "--app", "APP", "Restore only this application.");
+  add_switch(parser, line.parameters, "--allow-down", "Also deploy servers on nodes that are down or drained.");
   add_switch(parser, line.parameters, "--dry-run", "Only say what differs.");
   add_switch(parser, line.parameters, "--force", "Also remove what the backup lacks. That erases the data of servers.");
 }

@@ -52,18 +52,24 @@ result<config::property_map> load_receptionist_properties(const config::receptio
 bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
 
 /// Holds the first command that asks about the cluster back until the node has the registrations. A script sends it
-/// before the node has joined. Only the thread that reads the input calls `pass`.
+/// before the node has joined. A guest learns each key apart, so all its questions wait. Only the thread that reads the
+/// input calls `pass`.
 class first_question {
  public:
   explicit first_question(receptionist::handle services) : services_{std::move(services)} {}
 
   void pass(std::string_view line) {
-    const auto command = has_waited_ ? std::nullopt : parse_console_command(line).value_or(std::nullopt);
+    const auto command =
+        has_waited_ && !services_.is_guest() ? std::nullopt : parse_console_command(line).value_or(std::nullopt);
     if (!command) return;
     has_waited_ = holds<leave_cluster, quit_console>(*command);
     if (!holds<find_key, send_text, watch_key, show_keys, show_members>(*command)) return;
     has_waited_ = true;
-    const auto found = services_.find_complete(any_key{}).get();
+    const auto key_of = [](const auto& one) -> any_key {
+      if constexpr (requires { one.key; }) return service_key<echo_message>{one.key};
+      return {};
+    };
+    const auto found = services_.find_complete(std::visit(key_of, *command)).get();
     is_unanswered_ = !found && found.error().code == errc::timed_out;
   }
   [[nodiscard]] bool is_unanswered() const noexcept { return is_unanswered_; }
@@ -95,9 +101,6 @@ result<console_result> run_cluster_node(const config::property_map& properties,
   actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
   auto node = cluster::try_join(system, {.properties = properties});
   if (!node) return fail(std::move(node).error());
-  if ((*node)->is_guest()) {
-    return fail(errc::invalid_argument, "the console is a member; only find, keys and members run as guests");
-  }
   auto local_receptionist = receptionist::try_start(system, *node, receptionist::options{}.configuration(properties));
   if (!local_receptionist) return fail(std::move(local_receptionist).error());
 

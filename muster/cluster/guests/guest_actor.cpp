@@ -211,8 +211,9 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
     return fail(std::move(valid).error());
   }
   // Guests with the same seeds spread over them.
-  std::ranges::rotate(settings.seeds,
-                      settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())));
+  std::rotate(settings.seeds.begin(),
+              settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())),
+              settings.seeds.end());
   // Members take a guest's messages only as fast as they handle them, so its last ones may need the stop's whole time.
   settings.drain_timeout = settings.link_timeout;
 
