@@ -86,7 +86,7 @@ void cell::write(const event& entry) const { kernel_->write(entry); }
 
 bool cell::is_decoding_here() const noexcept {
   const void* const thread = decoding_thread_.load(std::memory_order_relaxed);
-  return thread != nullptr && thread == &running_actor;  // each thread has its own
+  return thread != nullptr && thread == static_cast<const void*>(&running_actor);  // each thread has its own
 }
 
 actor_incarnation cell::running_here() noexcept {
@@ -232,7 +232,7 @@ void undecoded_message::deliver(cell& to) { to.decode_in_turn(*this, to); }
 
 void cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept {
   const envelope* const former_next = inbox_.next_link(instance_.used_coroutines());
-  decoding_thread_.store(&running_actor, std::memory_order_relaxed);
+  decoding_thread_.store(static_cast<const void*>(&running_actor), std::memory_order_relaxed);
   message.decode_for(receiver);
   decoding_thread_.store(nullptr, std::memory_order_relaxed);
   envelope* const decoded = inbox_.next_link(instance_.used_coroutines());

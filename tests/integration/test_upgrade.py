@@ -36,6 +36,7 @@ def version_of(program):
 
 class ClusterTest(unittest.TestCase):
     released = RELEASED
+    refusal_of_guests = "before 0.6.0"
 
     def setUp(self):
         self.cluster = self.enterContext(Cluster())
@@ -52,7 +53,7 @@ class ClusterTest(unittest.TestCase):
     def test_a_guest_is_told_that_its_seed_is_old_and_lists_its_actors_through_a_new_one(self):
         old, new = self.start("A", self.released), self.start("B", MUSTER)
         self.check([old, new])
-        self.assertIn("before 0.6.0", muster("receptionist", "keys", "--seed", old.endpoint, status=1))
+        self.assertIn(self.refusal_of_guests, muster("receptionist", "keys", "--seed", old.endpoint, status=1))
         self.assertIn("A/user/of-A", muster("receptionist", "find", KEY, "--seed", new.endpoint))
 
     def test_a_derived_name_is_refused_while_an_old_member_exists(self):
@@ -297,6 +298,7 @@ class RegistryWith030Test(RegistryTest):
 
 class ClusterWith020Test(ClusterTest):
     released = RELEASED_0_2
+    refusal_of_guests = "it has closed the connection"  # 0.2.0 does not answer a request that it does not know
 
 
 class MixedMembersWith020Test(MixedMembersTest):

@@ -21,7 +21,7 @@ result<std::uint64_t> write_backup_files(const std::filesystem::path& folder, co
                                          const row_source& rows) {
   using namespace database_format;
   auto target = database_file::begin(folder, 2 * heading.bytes_max);
-  const auto digest = target ? target->write_rows(backup_generation, rows) : fail(target.error());
+  auto digest = target ? target->write_rows(backup_generation, rows) : fail(target.error());
   if (!digest) return digest;
   const std::map<std::string, bytes, std::less<>> meta{
       {std::string{format_key}, encode_format()},
