@@ -107,8 +107,7 @@ result<std::string> query_cluster(const config::receptionist_command_line& line,
   properties.erase("cluster.http");  // the file may be that of a member on this machine
   auto pool = os::actor_pool::make({.threads = 1});
   if (!pool) return fail(std::move(pool).error());
-  const cluster_query query{*std::move(pool), std::move(properties), log,
-                            timeout ? std::optional{*timeout} : std::nullopt, line.writes_json};
+  const cluster_query query{*std::move(pool), std::move(properties), log, timeout, line.writes_json};
   using action = config::receptionist_command_line::action;
   if (line.requested == action::members) return query.members();
   return line.requested == action::find ? query.find(line.key) : query.keys(line.key);
