@@ -55,7 +55,7 @@ struct short_lived_allocator {
   }
   void deallocate(T* block, std::size_t count) noexcept {
     if (alignof(T) != alignof(void*) || count != 1) return std::allocator<T>{}.deallocate(block, count);
-    block_cache::deallocate(block, sizeof(T));
+    block_cache::deallocate(static_cast<void*>(block), sizeof(T));
   }
   friend bool operator==(short_lived_allocator, short_lived_allocator) noexcept { return true; }
 };
