@@ -11,6 +11,8 @@ namespace {
 /// How long the other seeds have after the first, and how often a late member is greeted.
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
+/// Members call a lost seed every 200 ms.
+constexpr duration callers_time = std::chrono::milliseconds{600};
 constexpr int transfer_factor = 5;
 
 }  // namespace
@@ -19,11 +21,17 @@ gathering::gathering(const options& settings, std::string_view own_address, inst
     : timeout_{settings.gather_timeout},
       greetings_left_{settings.gossip.push_peers_max + 1},
       first_calls_end_{now + first_calls_time},
+      callers_awaited_until_{settings.may_be_seed ? now + callers_time : now},
       seeds_{settings.seeds} {
-  handle_seed(own_address);
+  drop_seed(own_address);
 }
 
-void gathering::handle_seed(std::string_view address) {
+void gathering::handle_answer(std::string_view address) {
+  callers_awaited_until_ = instant::min();
+  drop_seed(address);
+}
+
+void gathering::drop_seed(std::string_view address) {
   if (seeds_.empty()) return;
   // An address is a list of endpoints, and a seed is one endpoint.
   const std::string endpoints = fmt::format(":{}:", address);
@@ -55,7 +63,7 @@ bool gathering::advance(gossip::replicator& registrations, instant now) {
     const auto stored = registrations.status_of(member.first.node);
     return (stored ? stored->version : gossip::version{0}) >= *member.second;
   });
-  if (seeds_.empty() || now >= next_round_) stage_ = stage::awaits_members;
+  if (now >= callers_awaited_until_ && (seeds_.empty() || now >= next_round_)) stage_ = stage::awaits_members;
   if (stage_ == stage::awaits_members && !must_wait(registrations, now)) {
     stage_ = stage::done;
     next_round_ = instant_never;

@@ -19,13 +19,16 @@ namespace muster::cluster {
 ///     joining -> awaits_seeds -> awaits_members -> done
 ///
 /// The first seed that answers may be a newcomer too, so the others get a moment to name their members. Each member
-/// greets a new peer with the version of its registrations, and the node waits until it has that version.
+/// greets a new peer with the version of its registrations, and the node waits until it has that version. If no seed
+/// answers, this node may be the seed of a running cluster, whose members get a moment to call it.
 class gathering {
  public:
   gathering(const options& settings, std::string_view own_address, instant now);
 
-  /// The process at this address has sent its members, or cannot be reached.
-  void handle_seed(std::string_view address);
+  /// The process at this address has sent its members.
+  void handle_answer(std::string_view address);
+  /// No answer is to be expected from this address.
+  void drop_seed(std::string_view address);
   void handle_joined(instant now);
   void handle_reachable(const gossip::origin_id& member);
   void handle_lost(const gossip::origin_id& member) { members_.erase(member); }
@@ -51,6 +54,7 @@ class gathering {
   std::size_t greetings_left_;  // gossip greets only that many members; with more, the node waits for `timeout_`
   stage stage_{stage::joining};
   instant first_calls_end_;
+  instant callers_awaited_until_;
   instant joined_at_{};
   instant next_round_{instant_never};
   std::vector<std::string> seeds_;

@@ -58,7 +58,7 @@ result<void> node_core::start(instant now) {
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
   out_.new_identity = self_;
-  if (options_.seeds.empty()) {  // the node knows its whole cluster before its first turn
+  if (options_.seeds.empty()) {  // the node may know its whole cluster before its first turn
     gathering_.handle_joined(now);
     poll_gathering(now);
   }
@@ -170,7 +170,7 @@ void node_core::handle_connection_lost(std::string_view address, instant now) {
 }
 
 void node_core::handle_connection_refused(std::string_view address, instant now) {
-  gathering_.handle_seed(address);
+  gathering_.drop_seed(address);
   if (phase_ != phase::ended) participant_->handle_connection_refused(address, now);
 }
 

@@ -92,6 +92,9 @@ struct options {
   /// A node that has joined waits this long for a silent member's registrations, and five times as long for those that
   /// are on their way. Then its listings count as complete.
   duration gather_timeout{std::chrono::seconds{2}};
+  /// The node's address outlasts its process, so a running cluster may have it as a seed. If no seed answers such a
+  /// node, it waits a moment for the members' calls before its listings count as complete.
+  bool may_be_seed{false};
   /// The node is not ready until the program calls `node::set_ready`.
   bool holds_readiness{false};
   /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is no member. Its name gets a

@@ -268,6 +268,7 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
     set_timer(removal_deadlines_[index], timer_kind::removal, index);
     mark_changed();
     emit(event_kind::unreachable, table_.at(index).member);
+    lost_seeds_.review(now_);
     if (index == ring_successor_) ring_successor_ = none;
     reconsider_majority();
   }
@@ -303,6 +304,7 @@ void participant::protocol::remove(slot index, claim_state state) {
     }
   }
   announce_departure(member, state);
+  lost_seeds_.review(now_);
   if (table_.size() == 1) next_probe_ = instant_never;
   reconsider_majority();
 }

@@ -236,6 +236,7 @@ void participant::protocol::probe_challenged_members() {
 
 void participant::protocol::handle_connection_lost(std::string_view address, instant now) {
   advance(now);
+  lost_seeds_.handle_connection_lost(address, now_);
   if (phase_ != phase::ended) {
     const slot index = table_.find_address(address);
     if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
@@ -251,7 +252,7 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
 void participant::protocol::handle_connection_refused(std::string_view address, instant now) {
   advance(now);
   if (phase_ == phase::ended) return;
-  silent_seeds_.erase(std::string{address});
+  silent_seeds_.addresses.erase(std::string{address});
   std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return member->address == address; });
   std::vector<std::uint64_t> sequences;
   for (const auto& [sequence, probe] : relayed_probes_) {

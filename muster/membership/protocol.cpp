@@ -30,7 +30,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
       // Start at a random number, so that an answer meant for a previous incarnation is unlikely to match a request.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
       join_delay_{options_.join_retry_min},
-      silent_seeds_until_{now + options_.silent_seed_timeout} {
+      silent_seeds_{.awaited_until = now + options_.silent_seed_timeout} {
   table_.add(self_, claim_state::alive, /*counter=*/0, random_);
   for (auto& address : options_.seeds) {
     const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
@@ -39,6 +39,7 @@ participant::protocol::protocol(options options, prng& random, instant now)
     seeds_.push_back({.address = address,
                       .is_self = address == options_.address,
                       .is_configured = !configured || std::ranges::find(*configured, address) != configured->end()});
+    if (seeds_.back().is_configured) lost_seeds_.add(address);
   }
   if (options_.keep_majority) majority_lease_.emplace(options_, now);
   next_sync_ = now_ + jittered(options_.sync_interval);
@@ -74,9 +75,9 @@ void participant::protocol::advance(instant now) {
 
 instant participant::protocol::next_internal_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  instant deadline =
-      std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_, next_leave_,
-                leave_deadline_, majority_deadline_, last_probes_at_, departed_.next_expiry()});
+  instant deadline = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_,
+                               lost_seeds_.next_deadline(), next_join_, next_leave_, leave_deadline_,
+                               majority_deadline_, last_probes_at_, departed_.next_expiry()});
   if (!timers_.empty()) deadline = std::min(deadline, timers_.top().deadline);
   return deadline;
 }
@@ -116,6 +117,12 @@ void participant::protocol::run_timers() {
     if (next_join_ <= now_) join_seeds();
     if (next_sync_ <= now_) compare_tables();
     if (next_heal_ <= now_) try_to_heal();
+    for (const auto& address : lost_seeds_.take_due(random_, now_)) {
+      std::erase_if(pending_hellos_, [&](const auto& entry) {
+        return entry.second.address == address && entry.second.asked_at + lost_seeds::call_lifetime <= now_;
+      });
+      if (phase_ == phase::joined) send_hello(nullptr, address, hello_purpose::compare);
+    }
     // Gossip comes last, so that it includes the news from the steps above.
     if (next_gossip_ <= now_) gossip_now();
   }

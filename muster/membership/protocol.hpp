@@ -14,6 +14,7 @@
 
 #include "muster/membership/awareness.hpp"
 #include "muster/membership/departed.hpp"
+#include "muster/membership/lost_seeds.hpp"
 #include "muster/membership/majority_lease.hpp"
 #include "muster/membership/member_table.hpp"
 #include "muster/membership/message_codec.hpp"
@@ -133,6 +134,12 @@ class participant::protocol {
     bool is_self{false};
     bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
     bool is_configured{true};   ///< see `options::configured_seeds`
+  };
+
+  /// The seeds that have accepted a connection while this participant joins, and have not answered.
+  struct silent_seeds {
+    std::set<std::string, std::less<>> addresses{};
+    instant awaited_until;
   };
 
   /// A member has answered a probe only through a relay, so it gets direct pings until it answers one.
@@ -329,8 +336,8 @@ class participant::protocol {
   std::vector<seed> seeds_;
   duration join_delay_;
   std::uint32_t join_rounds_{0};
-  std::set<std::string, std::less<>> silent_seeds_;  // they have accepted a connection while this participant joins
-  instant silent_seeds_until_;
+  silent_seeds silent_seeds_;
+  lost_seeds lost_seeds_{table_};
   std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
   std::vector<member_ptr> former_members_;  // removed members; `try_to_heal` keeps contacting their addresses
 

@@ -30,7 +30,7 @@ void participant::protocol::receive(const message& message) {
     // show that the other member is alive. If the message is a `hello` to a seed, note that the seed is this process.
     if (const auto* hello_body = std::get_if<hello>(&message.body)) {
       if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
-        silent_seeds_.erase(pending->second.address);
+        silent_seeds_.addresses.erase(pending->second.address);
         for (seed& seed : seeds_) {
           seed.leads_to_self = seed.leads_to_self || seed.address == pending->second.address;
         }

@@ -68,7 +68,7 @@ void participant::protocol::join_seeds() {
   }
   // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
   // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
-  const bool awaits_seed = may_start_cluster && !silent_seeds_.empty() && now_ < silent_seeds_until_;
+  const bool awaits_seed = may_start_cluster && !silent_seeds_.addresses.empty() && now_ < silent_seeds_.awaited_until;
   if (!has_asked_seed || (may_start_cluster && join_rounds_ > 0 && !awaits_seed)) {
     mark_joined();
     if (!has_asked_seed) return;
@@ -82,7 +82,7 @@ void participant::protocol::join_seeds() {
 
 void participant::protocol::handle_connection_accepted(std::string_view address, instant now) {
   advance(now);
-  if (phase_ == phase::joining && now_ < silent_seeds_until_) silent_seeds_.emplace(address);
+  if (phase_ == phase::joining && now_ < silent_seeds_.awaited_until) silent_seeds_.addresses.emplace(address);
 }
 
 void participant::protocol::mark_joined() {
@@ -223,9 +223,10 @@ void participant::protocol::handle_refused(const refused& answer) {
   const auto pending = pending_hellos_.find(answer.sequence);
   if (pending == pending_hellos_.end()) return;
   join_refusal out{.address = pending->second.address, .reason = answer.reason, .message = {}};
+  lost_seeds_.handle_answer(pending->second.address, /*member_address=*/{});
   pending_hellos_.erase(pending);
-  silent_seeds_.erase(out.address);
-  silent_seeds_.erase(std::string{answer.sender.address});
+  silent_seeds_.addresses.erase(out.address);
+  silent_seeds_.addresses.erase(std::string{answer.sender.address});
   switch (answer.reason) {
     case refusal::other_cluster:
       out.message = fmt::format(
@@ -249,6 +250,7 @@ void participant::protocol::handle_refused(const refused& answer) {
 void participant::protocol::handle_digest(const message& message, const digest& digest) {
   const auto pending = pending_hellos_.find(digest.sequence);
   if (pending == pending_hellos_.end() || digest.sender.cluster != options_.cluster) return;
+  lost_seeds_.handle_answer(pending->second.address, digest.sender.address);
   const slot index = admit(message.from, digest.sender);
   if (index == none || digest.buckets.empty()) return;
   const std::size_t count = digest.buckets.size();
@@ -272,6 +274,7 @@ void participant::protocol::handle_records(const message& message, const records
     ++counters_.other_cluster;
     return;
   }
+  if (is_answer) lost_seeds_.handle_answer(pending->second.address, part.sender.address);
   const bool is_join = is_answer && pending->second.purpose == hello_purpose::join;
   const bool was_alone = is_join && pending->second.was_alone;
   const slot index = admit(message.from, part.sender);

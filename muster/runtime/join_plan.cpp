@@ -341,6 +341,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   const auto endpoints = config::parse_endpoints(out.transport_options.listen, config::cluster_transports);
   if (!endpoints) return fail(errc::invalid_argument, "cluster.listen: {}", endpoints.error().message);
   const bool is_encrypted = endpoints->front().is_encrypted();
+  out.node.may_be_seed = !endpoints->front().port.empty() && endpoints->front().port != "0";
   if (settings.only_from_origin) only_from_origin = settings.only_from_origin;
   // With TLS, `only_from_origin` defaults to true. Without TLS, the default is the value in `settings.more`.
   if (only_from_origin || is_encrypted) {

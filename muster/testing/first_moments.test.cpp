@@ -68,6 +68,24 @@ TEST_F(a_new_member, is_not_ready_before_it_lists_all_actors) {
   EXPECT_EQ(tool.receptionist().lookup(printer_key).refs.size(), 3U);
 }
 
+TEST_F(a_new_member, that_is_the_restarted_only_seed_does_not_take_itself_for_the_whole_cluster) {
+  options_.nodes.seeds = {"a"};
+  options_.nodes.may_be_seed = true;
+  start_servers();
+  for (const duration absence : {0ms, 70ms, 3'000ms, 600'000ms}) {
+    for (const bool is_killed : {false, true}) {
+      is_killed ? nodes_->kill("a") : stop(host_of("a"));
+      nodes_->advance(absence);
+      nodes_->restart("a");
+      printed_.clear();
+      topic<page>{host_of("a").receptionist(), "pages"}.publish({});
+      EXPECT_EQ(find_printers(host_of("a")).value().refs.size(), 3U) << absence.count() << ' ' << is_killed;
+      nodes_->advance(15s);
+      EXPECT_EQ(printed_count(), 3U);
+    }
+  }
+}
+
 TEST_F(a_new_member, is_not_ready_while_its_program_holds_that_back) {
   options_.nodes.holds_readiness = true;
   const auto tool = add_caller("tool", /*is_guest=*/false);

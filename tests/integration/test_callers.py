@@ -29,6 +29,17 @@ def script(text, *options):
                           timeout=PATIENCE_S, check=False)
 
 
+class OnlySeedTest(unittest.TestCase):
+    def test_a_restarted_seed_does_not_say_that_a_running_service_has_no_actors(self):
+        cluster = self.enterContext(Cluster())
+        seed = cluster.add("A").start(seeds=[])
+        cluster.add("B").start(seeds=[seed]).register("printers", "laser")
+        wait_until(lambda: seed.listing("printers")["refs"], "the printer is known")
+        seed.kill()
+        for _ in range(3):
+            self.assertIn("B/user/laser", script("find printers\n", "--name=A", "--listen", seed.endpoint).stdout)
+
+
 class CallersTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster())
@@ -72,6 +83,7 @@ class CallersTest(unittest.TestCase):
         guest = self.cluster.add("guest").start("--cluster.guest=true", seeds=[self.a, self.c])
         guest.subscribe("printers")
         self.c.start()
+        wait_until(lambda: self.c.listing("printers")["refs"], "C knows B too")
         self.a.kill()
         self.b.register("printers", "ink")
         guest.wait_listing("printers", ["B/user/ink", "B/user/laser"])
