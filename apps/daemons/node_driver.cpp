@@ -149,7 +149,18 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
     core_.emplace(options, host_->found_servers(), random_, strand_.now());
     for (auto& input : std::exchange(early_inputs_, {})) input();
     strand_.at_turn_end([this] { apply_effects(); });
+    keep_measuring();
   });
+}
+
+void node_driver::keep_measuring() {
+  constexpr std::chrono::seconds usage_interval{5};
+  strand_.at(strand_.now() + usage_interval, [this] { keep_measuring(); });
+  node_protocol::usage_report wanted;
+  for (const auto& status : core_->statuses()) {
+    if (status.pid != 0) wanted.servers[status.id].pid = status.pid;
+  }
+  if (!wanted.servers.empty()) host_->measure(std::move(wanted), input_callback(&grid_node::node::handle_usage));
 }
 
 void node_driver::apply_effects() {
@@ -238,6 +249,7 @@ void node_driver::close_for_agent(node_protocol::link_id link) {
 
 void node_driver::perform(grid_node::host_action action) {
   const bool runs_program = std::holds_alternative<grid_node::install_server>(action.content) ||
+                            std::holds_alternative<grid_node::check_spawn>(action.content) ||
                             std::holds_alternative<grid_node::spawn_process>(action.content);
   if (settings_.runs_programs || !runs_program) return host_->perform(std::move(action));
   input_callback (&grid_node::node::handle_action_done)(

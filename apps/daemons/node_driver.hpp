@@ -87,6 +87,7 @@ class node_driver {
   /// The configured replicas may be down, or have lost their data.
   void add_known_locators(const Ice::CommunicatorPtr& communicator);
   void apply_effects();
+  void keep_measuring();
   void serve_local_locator(grid_node::ready& effects);
   void end_with(void (grid_node::node::*last_input)(instant));
   using call_answer = ice::server_calls::answer_callback;

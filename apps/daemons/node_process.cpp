@@ -71,6 +71,7 @@ node_process::node_process(config::node_settings settings, config::property_map 
 
 node_process::~node_process() {
   lifetime_.on_hangup(nullptr);
+  if (registry_) registry_->leave_rollouts();
   if (agent_) agent_->driver().say_farewell();
   driver_.stop();
   os::passed_sockets unused;
@@ -81,6 +82,7 @@ node_process::~node_process() {
 }
 
 os::passed_sockets node_process::hand_over() {
+  if (registry_) registry_->leave_rollouts();
   auto sockets = agent_ ? agent_->hand_over() : os::passed_sockets{};
   if (locator_) locator_->stop(sockets);
   // The agent ends first, or it would store that it has lost its replicas.

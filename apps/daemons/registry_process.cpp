@@ -335,6 +335,7 @@ result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
 void replica_core::start() {
   host_->start();
   service_->start();
+  administration_->rollouts().take_over();
   has_started_ = true;
 }
 
@@ -496,6 +497,7 @@ void registry_process::start() {
 }
 
 registry_process::~registry_process() {
+  leave_rollouts();
   import_.reset();  // it proposes changes, which a master refuses during a handover
   if (core_) core_->pass_role_on();
 }
@@ -544,6 +546,7 @@ std::string registry_process::metrics_text() {
   for (const auto kind : problems::kind_names) by_kind[kind] = 0;
   for (const auto& problem : state->problems) ++by_kind[to_string(problem.kind)];
   setup_.metrics.set_problems_and_servers(std::move(by_kind), api::count_servers(*state));
+  setup_.metrics.set_server_figures(api::figures_of_servers(*state));
   return metrics::to_prometheus_text(setup_.metrics, MUSTER_VERSION);
 }
 

@@ -109,6 +109,9 @@ class replica_core {
   void attach_gateway(gateway::view_sink sink);
   /// A master with an arbiter hands over to a slave. This waits for a few seconds at most.
   void pass_role_on();
+  void leave_rollouts() {
+    if (has_started_) administration_->rollouts().leave();
+  }
 
   [[nodiscard]] registry::service& service() const { return *service_; }
   [[nodiscard]] const ice::registry_host& host() const { return *host_; }
@@ -189,11 +192,15 @@ class registry_process final : public daemon_process {
   /// Call it before `open`.
   void set_own_node(own_node node) { node_ = std::move(node); }
 
+  /// See `rollout_requests::leave`.
+  void leave_rollouts() {
+    if (core_) core_->leave_rollouts();
+  }
   /// Whether this replica is about to store the first token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
 
   /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
-  [[nodiscard]] bool has_lost_database() const { return core_->service().current()->has_lost_database; }
+  [[nodiscard]] bool has_lost_database() const { return core_->service().current()->past.is_lost; }
   [[nodiscard]] bool knows_services() const { return core_->service().current()->knows_services; }
 
   /// For an agent in this process. Call them after `open`.

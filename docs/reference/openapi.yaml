@@ -245,6 +245,7 @@ paths:
       x-right: admin
       parameters:
         - $ref: "#/components/parameters/delay"
+        - $ref: "#/components/parameters/stable"
       responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/servers/{name}/enable:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -305,6 +306,7 @@ paths:
         - $ref: "#/components/parameters/stable"
         - $ref: "#/components/parameters/allow-down"
         - $ref: "#/components/parameters/if-tag"
+        - $ref: "#/components/parameters/rollout"
       requestBody: {$ref: "#/components/requestBodies/Application"}
       responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}:
@@ -343,6 +345,7 @@ paths:
       x-right: admin
       parameters:
         - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/start-first"
       responses: {"200": {$ref: "#/components/responses/Rollback"}, default: {$ref: "#/components/responses/Error"}}
     post:
       operationId: rollBack
@@ -355,6 +358,8 @@ paths:
         - $ref: "#/components/parameters/stable"
         - $ref: "#/components/parameters/allow-down"
         - $ref: "#/components/parameters/if-tag"
+        - $ref: "#/components/parameters/start-first"
+        - $ref: "#/components/parameters/rollout"
       responses: {"200": {$ref: "#/components/responses/Rollback"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}/undo:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -363,6 +368,30 @@ paths:
       summary: Take an unfinished rollout back
       x-right: admin
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/rollouts:
+    get:
+      operationId: listRollouts
+      summary: The unfinished and the last ended rollouts, the oldest first; only `admin` gets the servers' last lines
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/rollout"
+      responses: {"200": {$ref: "#/components/responses/Rollouts"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/rollouts/restart:
+    post:
+      operationId: rollRestart
+      summary: Restart the enabled servers that match, one at a time
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/id"
+        - $ref: "#/components/parameters/node"
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/group"
+        - $ref: "#/components/parameters/delay"
+        - $ref: "#/components/parameters/stable"
+        - $ref: "#/components/parameters/allow-down"
+        - $ref: "#/components/parameters/rollout"
+      responses: {"200": {$ref: "#/components/responses/Restart"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/descriptors:
     get:
       operationId: listDescriptors
@@ -389,6 +418,7 @@ paths:
         - $ref: "#/components/parameters/stable"
         - $ref: "#/components/parameters/allow-down"
         - $ref: "#/components/parameters/if-tag"
+        - $ref: "#/components/parameters/rollout"
       requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
       responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/changes/batch:
@@ -581,6 +611,12 @@ components:
     allow-down:
       {name: allow-down, in: query, schema: {type: boolean},
        description: "Go on without the servers whose nodes are down"}
+    rollout:
+      {name: rollout, in: query, schema: {type: string, maxLength: 64},
+       description: "The id of the rollout. Choose one to find its outcome after a lost answer."}
+    start-first:
+      {name: start-first, in: query, schema: {type: boolean},
+       description: "Start the earlier copies before the present ones stop. Default: as the last update has done."}
     if-tag:
       {name: if-tag, in: query, schema: {type: string},
        description: "Refuse unless the application still has this `tag`; with `none`, unless it is new"}
@@ -672,6 +708,12 @@ components:
     Change:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}
+    Rollouts:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Rollout"}}}}
+    Restart:
+      description: The selected servers
+      content: {application/json: {schema: {type: object, properties: {servers: {type: array, items: {type: string}}}}}}
     Versions:
       description: A list
       content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Version"}}}}
@@ -816,6 +858,7 @@ components:
         servers: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Server"}, {type: "null"}]}}
         groups: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Group"}, {type: "null"}]}}
         services: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Service"}, {type: "null"}]}}
+        restarts: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Rollout"}, {type: "null"}]}}
         members: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Member"}, {type: "null"}]}}
     EventPage:
       type: object
@@ -880,6 +923,8 @@ components:
         pid: {type: [integer, "null"]}
         started_at: {type: [string, "null"], format: date-time}
         restarts: {type: [integer, "null"]}
+        memory_bytes: {type: [integer, "null"]}
+        cpu_s: {type: [number, "null"]}
         last_failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
         check_failure: {type: [string, "null"]}
         warning: {type: [string, "null"], description: Why the passed check may mislead.}
@@ -912,6 +957,8 @@ components:
       required: [name, revision, updated, updated_by, servers, rollout]
       properties:
         name: {type: string}
+        version: {type: integer, description: "The number that a rollback takes"}
+        started_first: {type: boolean}
         revision: {type: integer}
         updated: {type: string, format: date-time}
         updated_by: {type: string}
@@ -944,9 +991,18 @@ components:
       type: object
       required: [switched, total, failure]
       properties:
-        application: {type: string}
-        running: {type: boolean, description: "False while it is interrupted"}
-        begun_by: {type: [string, "null"], description: "Who has begun or resumed it; null unless it runs"}
+        id: {type: [string, "null"]}
+        kind: {enum: [update, rollback, restart, undo]}
+        state: {enum: [running, interrupted, complete, failed]}
+        begun: {type: string, format: date-time}
+        taken_over: {type: boolean}
+        left_out: {type: array, items: {type: string}}
+        steps:
+          type: array
+          items: {type: object, properties: {server: {type: string}, failures: {type: array, items: {type: string}}}}
+        application: {type: string, description: "A restart may have several, separated by commas"}
+        running: {type: boolean, description: "Whether a master drives it now"}
+        begun_by: {type: [string, "null"], description: "Who has begun or resumed it"}
         switched: {type: integer}
         total: {type: integer}
         failure: {type: [string, "null"]}

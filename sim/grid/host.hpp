@@ -38,6 +38,8 @@ class host {
     return condemned_.contains(id) && condemned_.at(id) == pids_.at(id);
   }
   void lose_power();
+  /// 0 unless it runs.
+  [[nodiscard]] std::int32_t pid_of(const std::string& id) const { return running_.contains(id) ? pids_.at(id) : 0; }
   [[nodiscard]] const versions& running() const noexcept { return running_; }
 
  private:

@@ -60,6 +60,7 @@ void machine::stop() {
   run_.say(name(), "** is stopped");
   is_enabled_ = false;
   host.condemn();
+  if (replica_) replica_->administration().rollouts().leave();
   if (!agent_) return handle_agent_end(/*reason=*/{});
   agent_->stop();
   run_.clock.after(stop_timeout, [this, launch = launches_] {
@@ -71,6 +72,7 @@ void machine::reload() {
   if (!agent_ || !is_enabled_) return;
   run_.say(name(), "** is reloaded");
   restart_delay_ = milliseconds{300};
+  if (replica_) replica_->administration().rollouts().leave();
   agent_->hand_over();
 }
 

@@ -73,7 +73,14 @@ void releases::act(instant end) {
   if (read == nullptr) return update(*master, {grid_.any_agent().index()}, {.is_reviewed = true});
   const auto& current = read->info->descriptor;
   auto copies = copies_of(current);
-  if (const auto roll = run_.random.below(10); roll < 4) {
+  if (const auto roll = run_.random.below(10); roll < 1) {
+    std::vector<std::string> servers;
+    for (const auto& server : read->owned->servers) servers.push_back(server.id);
+    auto policy = any_policy();
+    policy.rolling_delay = milliseconds{100};
+    run_.say(master->name(), "** restarts {}", servers);
+    master->replica()->administration().rollouts().restart({.user = "restarter"}, servers, policy, [](const auto&) {});
+  } else if (roll < 4) {
     update(*master, copies, any_policy());
   } else if (roll < 8) {
     if (const auto machine = grid_.any_agent().index(); copies.erase(machine) == 0) copies.insert(machine);
@@ -144,7 +151,12 @@ void releases::mend() {
 std::string releases::find_illness() const {
   std::set<std::vector<std::string>> histories;
   for (const auto* server : grid_.servers()) {
-    if (server->state()) histories.insert(history_at(*server));
+    const auto state = server->state();
+    if (!state) continue;
+    histories.insert(history_at(*server));
+    for (const auto& entry : state->view.state.rollouts()) {
+      if (!entry.value.content->has_ended()) return fmt::format("{} has an unfinished rollout", server->name());
+    }
   }
   return histories.size() > 1 ? fmt::format("the replicas have different versions: {}", histories) : "";
 }

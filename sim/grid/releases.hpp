@@ -7,12 +7,12 @@
 
 namespace muster::sim::grid {
 
-/// Several operators update, scale and roll back one application of `muster run`, without waiting for each other. One
-/// who scales or rolls back has read the application seconds earlier, at any replica. It promises that:
+/// Several operators update, scale, restart and roll back one application of `muster run`, without waiting for each
+/// other. One who scales or rolls back has read the application seconds earlier, at any replica. It promises that:
 ///
 /// 1. Scaling makes no version, so it never undoes an update. A rollback never changes the copies.
 /// 2. Each version that a replica keeps has the program that its operator has deployed, and they are at most ten.
-/// 3. In the end all replicas have the same versions.
+/// 3. In the end all replicas have the same versions, and no unfinished rollout.
 ///
 /// The `ledger` promises nothing for these programs, because here a program returns to a version that it has had.
 class releases {

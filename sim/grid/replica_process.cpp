@@ -50,7 +50,7 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   service_ = registry::service::make({.instance_name = settings_.instance_name,
                                       .own_endpoints = {.published = {.client = address, .internal = address},
                                                         .host = std::string{machine_names.at(around_.machine)},
-                                                        .condition = {.version = "0.5.0"}},
+                                                        .condition = {.version = "0.6.0"}},
                                       .replication = std::move(replication),
                                       .sessions = {},
                                       .nodes = {.session_timeout = settings_.sessions.node_session_timeout},
@@ -78,6 +78,7 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   strand_.observe_turns(handlers_.on_published);
   links_.open(*service_);
   service_->start();
+  if (run.defect != sabotage::forgets_rollouts) administration_->rollouts().take_over();
   stall_watch_.emplace(*service_, port);
   keep_watching();
 }

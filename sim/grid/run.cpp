@@ -4,6 +4,7 @@
 #include "sim/grid/fault_injector.hpp"
 #include "sim/grid/releases.hpp"
 #include "sim/grid/remedies.hpp"
+#include "sim/grid/rollout_drill.hpp"
 #include "sim/grid/theft.hpp"
 #include "sim/grid/workload.hpp"
 
@@ -33,7 +34,8 @@ class grid_run {
     for (auto* one : grid_.agents()) one->boot();
     checker_.start();
     admin_.start();
-    await_health([this] { deploy_first(/*count=*/6); });
+    const auto deploy = [this] { deploy_first(/*count=*/6); };
+    await_health([=, this] { run_.has_releases ? drill_.start([=, this] { await_health(deploy); }) : deploy(); });
     while (run_.step()) {
     }
     outcome_.work_done = admin_.changes_acknowledged();
@@ -117,14 +119,25 @@ class grid_run {
   fault_injector faults_{grid_, ledger_, admin_};
   theft theft_{grid_, admin_};
   releases releases_{grid_, ledger_, admin_};
+  rollout_drill drill_{grid_, ledger_, admin_};
   remedies remedies_{grid_, ledger_, admin_};
 };
 
 }  // namespace
 
 std::vector<std::string_view> sabotage_names() {
-  return {"none",          "hides_terms",   "hides_missing_changes", "node_forgets_grid", "node_loses_plans",
-          "forces_copies", "ignores_disks", "stops_on_failure",      "loses_revocations", "writes_back_blindly"};
+  return {"none",
+          "hides_terms",
+          "hides_missing_changes",
+          "node_forgets_grid",
+          "node_loses_plans",
+          "forces_copies",
+          "ignores_disks",
+          "stops_on_failure",
+          "loses_revocations",
+          "writes_back_blindly",
+          "forgets_rollouts",
+          "updates_at_once"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return grid_run{seed, options}.run(); }

@@ -21,14 +21,17 @@ enum class sabotage : std::uint8_t {
   stops_on_failure,       ///< an agent whose replica fails stops its programs
   loses_revocations,      ///< no daemon writes its file of revocations
   writes_back_blindly,    ///< an operator who scales does not say what was read, as before 0.5.0
+  forgets_rollouts,       ///< no master goes on with the rollout of another, as before 0.6.0
+  updates_at_once,        ///< an update does not roll
 };
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
 /// Runs three servers and three plain agents, with an arbiter for every third seed. An `administrator` works on them
 /// while a `fault_injector` strikes. Then the faults end, and the administrator's `remedies` must heal the grid. Every
-/// fourth seed has roles, and a `theft`, and every fifth has `releases`. One in seven has plain registries and nodes.
-/// The `checker` has the other promises. `run_outcome::events_of_kind` counts each `problems::kind`.
+/// fourth seed has roles, and a `theft`, and every fifth has `releases`, which begin with a `rollout_drill`. One in
+/// seven has plain registries and nodes. The `checker` has the other promises. `run_outcome::events_of_kind` counts
+/// each `problems::kind`.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::grid

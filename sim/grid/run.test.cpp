@@ -32,6 +32,8 @@ TEST(simulated_grid, reports_the_promise_that_each_sabotage_breaks) {
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "accepts the revoked certificate"));
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "obeys the revoked certificate"));
   EXPECT_TRUE(is_found(sabotage::writes_back_blindly, "by scaler"));
+  EXPECT_TRUE(is_found(sabotage::forgets_rollouts, "rollouts do not end"));
+  EXPECT_TRUE(is_found(sabotage::updates_at_once, "leaves the service empty"));
 }
 
 TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {

@@ -68,6 +68,7 @@ void model::apply(const catalog::change& change) {
           [&](const catalog::remove_application& step) { applications_.erase(step.name); },
           [](const catalog::set_rollout&) {},  // The workload has no rollouts.
           [](const catalog::remove_rollout&) {},
+          [](const catalog::record_rollout&) {},
           [](const catalog::change_services&) {},  // Services have a world of their own.
           [](const catalog::put_token&) {},        // The workload has no tokens.
           [](const catalog::remove_token&) {},

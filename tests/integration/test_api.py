@@ -34,6 +34,10 @@ class ApiTest(OperatorTest):
         for verb, state in (("start", "active"), ("signal?signal=SIGCONT", "active"), ("restart?delay=0", "active"),
                             ("stop", "inactive"), ("disable", "inactive"), ("enable", "inactive")):
             self.assertEqual(api.post(f"/servers/a/{verb}")["state"], state)
+        self.assertEqual(api.post("/rollouts/restart?id=a&delay=0&rollout=mine"), {"servers": ["a"]})
+        self.assertEqual(api.get("/rollouts?rollout=mine")[0]["state"], "complete")
+        api.post("/rollouts/restart?id=a&rollout=mine", status=409)
+        api.post("/servers/a/stop")
         self.assertIn("force", api.post("/nodes/node1/drain", status=409))
         self.assertEqual(api.post("/nodes/node1/drain?force=true")["state"], "drained")
         wait_until(lambda: api.get("/problems"), "the empty group is a problem")

@@ -62,6 +62,19 @@ class FailingDiskTest(FoundedGridTest):
         self.wait_writable(self.founder, 200)
         self.wait_problems(self.founder)
 
+    def test_an_update_stops_no_program_on_a_failing_disk(self):
+        self.restart_with_bad_disk(self.agent)
+        file = self.folder / "app.xml"
+        file.write_text(file.read_text().replace("</server>", "<env>A=1</env></server>"))
+        update = ("app", "update", file, "--rolling")
+        set_disk_fails(self.agent, True)
+        self.assertIn("runs on", self.founder.muster(*update, status=1))
+        self.assertIn("keeps its previous descriptor", self.founder.muster(*update, "--allow-down"))
+        self.assertTrue(is_alive(self.pid))
+        set_disk_fails(self.agent, False)
+        wait_until(lambda: not is_alive(self.pid), "the node carries the update out")
+        self.wait_problems(self.founder)
+
     def test_the_status_is_not_silent_while_the_disk_of_a_plain_agent_hangs(self):
         self.restart_with_bad_disk(self.agent)
         with hang_disk(self.agent):

@@ -82,7 +82,7 @@ class RollingTest(OperatorTest):
             self.assertIn("restarted: a, b, c", self.update(self.file("2"), *ROLLING))
             pids = self.pids()
             self.assertRegex(self.update(self.file("3", exe="missing"), *ROLLING, status=1), "restored.*'a'.*missing")
-            self.assertEqual(self.pids()[1:], pids[1:])
+            self.assertEqual(self.pids(), pids)
             self.muster("servers", "restart", "--group", "group", "--delay", "100ms")
             self.assertFalse(set(pids) & set(self.pids()))
         self.assertEqual(seen, {"1", "2"})
@@ -181,7 +181,8 @@ class RollingTest(OperatorTest):
         for replica in ("Master", "slave1"):
             wait_until(lambda: progress in self.muster("app", "list", "--replica", replica), f"{replica} shows it")
         self.assertRegex(run(MUSTER, "status", "--locator", self.grid.locator).stdout, f"ROLLOUT.*\napp +{progress}")
-        rollout = {"application": "app", "switched": 2, "total": 3, "failure": None, "running": True, "begun_by": "ann"}
+        rollout = {"application": "app", "switched": 2, "total": 3, "failure": None, "running": True, "begun_by": "ann",
+                   "kind": "update", "id": Api(self.master).get("/rollouts")[0]["id"]}
         self.assertEqual(Api(self.slave).get("/status")["rollouts"], [rollout])
         self.assertEqual(self.json("app", "list")["applications"][0]["rollout"], rollout)
         self.assertEqual(self.problems(), {})
@@ -191,8 +192,10 @@ class RollingTest(OperatorTest):
     def test_an_interrupted_rollout_is_a_problem_and_can_be_resumed(self):
         command = self.hold_at_b()
         pid = self.admin.getServerPid("c")
-        self.master.kill()
+        self.grid.session(self.master).startUpdate()  # The update lock makes the next step fail.
+        self.grid.open_gate("b")
         self.assertEqual(command.process.wait(), 1)
+        self.master.kill()
         self.assertIn("unfinished rollout", muster("db", "export", self.master.database, "-"))
         self.master.start()
         self.node.wait_up(self.master)
@@ -200,12 +203,36 @@ class RollingTest(OperatorTest):
             wait_until(lambda: "2 of 3" in self.problems("--replica", replica).get("rollout_interrupted app", ""),
                        f"{replica} has the problem")
         self.assertEqual(self.admin.getServerPid("c"), pid)
-        self.grid.open_gate("b")
-        self.wait_state("b", State.Active)
         self.assertIsNone(Api(self.master).post("/applications/app/resume")[0]["rollout"])
         self.assertEqual(self.versions(), dict.fromkeys("abc", "2"))
         self.assertIn("no unfinished rollout", self.muster("app", "resume", "app", status=1))
         self.wait_problems()
+
+    def test_a_command_with_a_locator_follows_its_rollout_to_the_restarted_master(self):
+        command = self.hold_at_b()
+        self.master.kill()
+        self.master.start()
+        self.grid.open_gate("b")
+        self.assertEqual((command.process.wait(), self.versions()), (0, dict.fromkeys("abc", "2")))
+
+    def test_a_late_undo_does_not_delete_the_data_of_an_added_server(self):
+        self.update(self.file("1", "a"), "--wait")
+        command = self.in_background("app", "sync", self.file("2", "ab", b={"Test.StartGate": GATE}), *ROLLING)
+        wait_until(lambda: "activating" in self.column("state", "servers", "list"), "b starts")
+        self.master.kill()
+        self.master.start()
+        self.grid.open_gate("b")
+        self.assertEqual(command.process.wait(), 0)
+        self.muster("app", "undo", "app")
+        self.assertEqual(self.versions(), {"a": "1"})
+        self.assertTrue(self.node.server_directory("b").exists())
+
+    def test_a_restart_needs_no_master(self):
+        self.update(self.file("1"), "--wait")
+        pids = self.pids()
+        self.master.kill()
+        self.muster("servers", "restart", "--app", "app", "--delay", "0")
+        self.assertFalse(set(pids) & set(self.pids()))
 
     def test_a_promoted_slave_undoes_a_rollout_that_it_has_from_a_snapshot(self):
         self.hold_at_b()

@@ -18,7 +18,7 @@ from test_rolling import server_xml
 
 
 class FollowingTest(TakeoverTest):
-    def test_a_replaced_master_does_not_hide_or_continue_its_interrupted_rollout(self):
+    def test_a_replaced_master_leaves_its_rollout_to_its_successor(self):
         def file(**properties):
             path = self.grid.scratch / "app.xml"
             path.write_text(f"""<icegrid><application name="app"><replica-group id="group"/><node name="node1">
@@ -37,10 +37,10 @@ class FollowingTest(TakeoverTest):
         Api(successor).post(f"/replicas/{successor.name}/promote")
         master.resume()
         self.settle()
-        self.assertIn("rollout_interrupted app", self.problems())
+        wait_until(lambda: "rollout_taken_over" in successor.log(), "the successor goes on")
         self.command("promote", master.name)
         self.grid.open_gate("a")
-        self.assertEqual(update.process.wait(), 1)
+        self.assertEqual(update.process.wait(), 0)
 
     def test_nodes_ice_clients_routers_and_http_clients_follow_the_new_master(self):
         master, *slaves = self.found(PATIENT | ADMIN_SESSIONS | CLIENT_SESSIONS)
@@ -74,7 +74,7 @@ class FollowingTest(TakeoverTest):
         self.assertEqual([slave.agent.receive(watch)[0] for watch in watches], [200, 200])
         master.agent.wait_health({"web": "critical"})
 
-    def test_a_rolling_update_is_interrupted_and_can_be_resumed(self):
+    def test_a_rolling_update_goes_on_after_a_takeover(self):
         master, *_ = self.found(PATIENT)
         self.start_node()
         file, gate = self.grid.scratch / "app.xml", self.grid.scratch / "gate"
@@ -83,12 +83,12 @@ class FollowingTest(TakeoverTest):
         self.muster("app", "sync", file)
         self.assertEqual(self.ask("a.Hello"), "a")
         gate.unlink()
-        self.in_background("app", "sync", str(file), "loud", "--rolling")
+        update = self.in_background("app", "sync", str(file), "loud", "--rolling")
         self.wait_state("a", IceGrid.ServerState.Activating)
         master.kill()
         self.settle()
-        wait_until(lambda: "app resume" in str(self.problems()), "a problem says how to go on")
         gate.touch()
+        self.assertEqual(update.process.wait(), 0)
         self.muster("app", "resume", "app")
         self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
 

@@ -39,10 +39,13 @@ constexpr auto app_verbs = std::to_array<app_verb_row>({
     {app_verb::describe, "describe", "APP", "Show a deployed application, expanded.", "Shop --json",
      "It also shows the revision, and who created and last updated it."},
     {app_verb::resume, "resume", "APP", "Go on with an interrupted rollout.", "Shop"},
-    {app_verb::undo, "undo", "APP", "Take an unfinished rollout back.", "Shop"},
+    {app_verb::undo, "undo", "APP", "Take an unfinished rollout back.", "Shop",
+     "It also ends a rolling restart of its servers, and takes back an update that a new master has completed."},
     {app_verb::history, "history", "NAME", "List the last ten versions of an application.", "web"},
     {app_verb::rollback, "rollback", "NAME", "Deploy an earlier version as a rolling update.", "web 3 --dry-run",
      "That makes a new version. A program of `muster run` keeps its copies where they are."},
+    {app_verb::rollouts, "rollouts", "NAME", "List the last updates, rollbacks and restarts, and why they failed.",
+     "web"},
 });
 
 void add_file_options(verb_parser& verb, app_command_line& line) {
@@ -59,6 +62,9 @@ void add_rollback_options(verb_parser& verb, app_command_line& line) {
       ->required(false);
   verb.add_flag("--dry-run", line.is_dry_run, "Show what would change, but do not change it.");
   verb.add_flag("--force", line.is_forced, "Go back even if that removes a server, and so deletes its data.");
+  verb.add_flag("--start-first", line.starts_first,
+                "Start the earlier copies before the present ones stop. Default: as the last update has done.");
+  verb.add_flag("--stop-first", line.stops_first, "Replace one copy after the other.")->excludes("--start-first");
   verb.add_value("--delay", "TIME", line.delay, "How long a withdrawn member still runs, up to 24h. Default: 1s.")
       ->check(check_delay);
   add_stable_option(verb, line.stable_time);

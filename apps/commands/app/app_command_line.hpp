@@ -25,7 +25,8 @@ enum class app_verb {
   resume,
   undo,
   history,
-  rollback
+  rollback,
+  rollouts
 };
 
 /// The parsed command line of `muster app`.
@@ -50,6 +51,8 @@ struct app_command_line {
   std::string stable_time{};
   bool allows_down_nodes{};
   std::string version{};  ///< of a rollback; empty for the previous one
+  bool starts_first{};
+  bool stops_first{};
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};
 };

@@ -14,6 +14,7 @@
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/app/valid_files.hpp"
 #include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
 #include "muster/grid/catalog/apply.hpp"
@@ -119,9 +120,23 @@ void report_if_unconfirmed(const grid_connection& grid, report& out) {
                  "that may be wrong, so try again: " + operate::field(json::parse(answer->body, damage), "error")});
 }
 
-result<void> send_change(const config::app_command_line& line, const planned_change& change,
-                         const grid_connection& grid) {
-  const auto send = [&] { return grid.send(to_catalog_change(change), line); };
+result<void> send_rolling_change(const config::app_command_line& line, const planned_change& change,
+                                 registry_access& access) {
+  const auto& grid = **access.connect();
+  const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));
+  operate::rollout_follower follower{line.properties, {line.program, change.name, id}};
+  auto outcome = follower.await(
+      [&] { return with_progress(grid, change.name, [&] { return grid.send(to_catalog_change(change), line, id); }); });
+  if (!outcome || follower.record().is_null()) return outcome;
+  access.disconnect();
+  return access.connect().map([](const auto*) {});
+}
+
+/// `access` is connected before, and after a success.
+result<void> send_change(const config::app_command_line& line, const planned_change& change, registry_access& access) {
+  if (line.rolls && change.before != nullptr) return send_rolling_change(line, change, access);
+  const auto& grid = **access.connect();
+  const auto send = [&] { return grid.send(to_catalog_change(change), line, /*rollout_id=*/{}); };
   auto outcome = line.waits || line.rolls ? with_progress(grid, change.name, send) : send();
   if (!outcome && outcome.error().code == errc::outcome_unknown) {
     outcome.error().message += "; the change may have been made, so check with `muster app list`";
@@ -141,10 +156,12 @@ std::map<std::string, int> remaining_pids(const descriptor::difference& servers,
 }
 
 /// With `--restart`, only the nodes know which servers run with older properties. A new process id shows a restart.
-result<void> carry_out(const config::app_command_line& line, planned_change& change, const grid_connection& grid) {
+result<void> carry_out(const config::app_command_line& line, planned_change& change, registry_access& access) {
   auto& servers = change.servers;
-  const auto pids = line.restarts || line.rolls ? remaining_pids(servers, grid) : std::map<std::string, int>{};
-  if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, grid); !sent) return sent;
+  const auto pids =
+      line.restarts || line.rolls ? remaining_pids(servers, **access.connect()) : std::map<std::string, int>{};
+  if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, access); !sent) return sent;
+  const auto& grid = **access.connect();
   for (const auto& [id, pid] : pids) {
     const bool is_restarted = line.is_dry_run ? std::ranges::count(servers.changed, id) != 0 : grid.pid_of(id) != pid;
     if (!is_restarted) continue;
@@ -172,7 +189,7 @@ void warn_of_unseen_nodes(const std::vector<valid_file>& files, const grid_conne
 /// The master also refuses to overrun a running rollout, but by then an earlier file may be deployed.
 void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
                     const grid_connection& grid, report& out) {
-  const auto rollouts = unfinished_rollouts(grid);
+  const auto rollouts = member_of_applications(grid, "rollout");
   for (const planned_change& change : changes) {
     const auto* rollout = rollouts.if_contains(api::to_json_text(change.name));
     if (rollout == nullptr) continue;
@@ -227,7 +244,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, grid, out);
   for (planned_change& change : *changes) {
-    if (const auto done = carry_out(line, change, grid); !done) return report_refusal(change, done.error(), out);
+    if (const auto done = carry_out(line, change, access); !done) return report_refusal(change, done.error(), out);
     report_change(line, change, out);
   }
 }

@@ -17,10 +17,12 @@ void describe_applications(const config::app_command_line& line, report& out);
 /// `diff` and `--dry-run` send no changes.
 void change_applications(const config::app_command_line& line, report& out);
 
-/// The unfinished rollouts by the names of their applications. IceGrid and release 0.1.0 have none.
-[[nodiscard]] boost::json::object unfinished_rollouts(const grid_connection& grid);
+/// One member of each item of `/api/v1/applications`, by the name of its application. It leaves out those that are null
+/// or missing, as all are with IceGrid.
+[[nodiscard]] boost::json::object member_of_applications(const grid_connection& grid, std::string_view member);
 
 void show_history(const config::app_command_line& line, report& out);
+void show_rollouts(const config::app_command_line& line, report& out);
 void roll_back(const config::app_command_line& line, report& out);
 
 /// Runs `resume` or `undo`.

@@ -13,11 +13,13 @@ operate::pairs rollout_parameters(const config::app_command_line& line) {
   return out;
 }
 
-result<void> grid_connection::send_by_route(const catalog::change& change, const config::app_command_line& line) const {
+result<void> grid_connection::send_by_route(const catalog::change& change, const config::app_command_line& line,
+                                            const std::string& rollout_id) const {
   auto parameters = rollout_parameters(line);
   if (line.restarts || line.refuses_restarts) parameters.emplace_back("restart", line.restarts ? "true" : "false");
   if (line.waits || line.rolls) parameters.emplace_back("wait", "true");
   if (line.rolls) parameters.emplace_back("rolling", "true");
+  if (!rollout_id.empty()) parameters.emplace_back("rollout", rollout_id);
   return operate::call_route(std::bind_front(&grid_connection::call, this), "POST", {"changes"}, parameters,
                              bytes_to_base64(catalog::encode(change)))
       .map([](const auto&) {});

@@ -23,9 +23,9 @@ class grid_connection {
   [[nodiscard]] virtual bool is_inactive(const std::string& server) const = 0;
   /// 0 if the server has no process, or if that is unknown.
   [[nodiscard]] virtual int pid_of(const std::string& server) const = 0;
-  /// Adds, replaces or removes an application, with the options of `line`.
-  [[nodiscard]] virtual result<void> send(const catalog::change& change,
-                                          const config::app_command_line& line) const = 0;
+  /// Adds, replaces or removes an application, with the options of `line`. `rollout_id` may be empty.
+  [[nodiscard]] virtual result<void> send(const catalog::change& change, const config::app_command_line& line,
+                                          const std::string& rollout_id) const = 0;
   /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
   [[nodiscard]] virtual result<api::response> call(const api::request& asked) const = 0;
 
@@ -37,7 +37,8 @@ class grid_connection {
 
  protected:
   /// Like `send`, through the route `/api/v1/changes`.
-  [[nodiscard]] result<void> send_by_route(const catalog::change& change, const config::app_command_line& line) const;
+  [[nodiscard]] result<void> send_by_route(const catalog::change& change, const config::app_command_line& line,
+                                           const std::string& rollout_id) const;
 };
 
 /// The parameters for the options --delay, --stable, --allow-down and --force.

@@ -47,8 +47,9 @@ class http_connection final : public grid_connection {
     return static_cast<int>(config::parse_integer(field_of(server, "pid")).value_or(0));
   }
 
-  [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line) const override {
-    return send_by_route(change, line);
+  [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line,
+                                  const std::string& rollout_id) const override {
+    return send_by_route(change, line, rollout_id);
   }
 
   [[nodiscard]] result<api::response> call(const api::request& asked) const override {

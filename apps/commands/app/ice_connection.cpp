@@ -19,12 +19,13 @@ class ice_connection final : public grid_connection {
   [[nodiscard]] int pid_of(const std::string& server) const override { return session_.server_pid(server).value_or(0); }
   [[nodiscard]] result<api::response> call(const api::request& asked) const override { return session_.call(asked); }
 
-  [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line) const override {
+  [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line,
+                                  const std::string& rollout_id) const override {
     using restarts = ice::admin_client::restarts;
     using running_rollout = ice::admin_client::running_rollout;
     if (const auto* removal = std::get_if<catalog::remove_application>(&change)) return session_.remove(removal->name);
     // A master that is too old for these would ignore them in an Ice context, but it refuses a parameter.
-    if (line.allows_down_nodes || !line.stable_time.empty()) return send_by_route(change, line);
+    if (line.allows_down_nodes || !line.stable_time.empty()) return send_by_route(change, line, rollout_id);
     ice::admin_client::waiting wait;
     if (line.waits) wait.emplace();
     if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;
@@ -34,7 +35,7 @@ class ice_connection final : public grid_connection {
     const auto policy = line.restarts ? restarts::allowed : restarts::avoided;
     return session_.sync(*std::get<catalog::sync_application>(change).descriptor,
                          line.refuses_restarts ? restarts::refused : policy, wait,
-                         line.is_forced ? running_rollout::ended : running_rollout::spared);
+                         line.is_forced ? running_rollout::ended : running_rollout::spared, rollout_id);
   }
 
  private:

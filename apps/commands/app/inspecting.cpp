@@ -48,10 +48,11 @@ json::object file_json(const valid_file& file) {
 
 // `stored.owned` holds the expanded entries that are in effect. It omits an entry whose name is taken, for example by
 // another application, and reports that in `problems`.
-json::object stored_json(const catalog::application& stored) {
+json::object stored_json(const catalog::application& stored, json::object& versions) {
   const IceGrid::ApplicationInfo& info = *stored.info;
   return {{"name", api::to_json_text(stored.id())},
           {"uuid", api::to_json_text(info.uuid)},
+          {"version", versions[api::to_json_text(stored.id())]},
           {"revision", info.revision},
           {"created", utc_text(info.createTime)},
           {"created_by", api::to_json_text(info.createUser)},
@@ -117,7 +118,8 @@ void list_applications(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_reading};
   const auto state = access.copy_applications();
   if (!state) return out.add_error(state.error());
-  auto rollouts = unfinished_rollouts(**access.connect());
+  auto rollouts = member_of_applications(**access.connect(), "rollout");
+  auto versions = member_of_applications(**access.connect(), "version");
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
   for (const catalog::application& stored : state->applications()) {
@@ -125,25 +127,28 @@ void list_applications(const config::app_command_line& line, report& out) {
     width = std::max(width, stored.id().size());
   }
   for (const auto& [name, stored] : by_name) {
-    json::object summary = stored_json(*stored);
+    json::object summary = stored_json(*stored, versions);
+    const auto version = operate::field(summary, "version");
     summary["counts"] = counts_json(*stored->owned);
     const auto& rollout = rollouts[api::to_json_text(name)];
     summary["rollout"] = rollout;
     const auto progress = rollout.is_null() ? "" : "; rollout " + printable(operate::rollout_text(rollout));
     out.add(std::move(summary),
-            fmt::format("{:<{}}  revision {} of {} by {}: {}{}\n{}", name, width, stored->info->revision,
+            fmt::format("{:<{}}  revision {} of {} by {}: {}{}{}\n{}", name, width, stored->info->revision,
                         utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->owned),
-                        progress, problems_text(*stored->owned)));
+                        version.empty() ? "" : "; version " + version, progress, problems_text(*stored->owned)));
   }
 }
 
 void describe_applications(const config::app_command_line& line, report& out) {
-  const auto state = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
+  registry_access access{line, ice::admin_client::purpose::for_reading};
+  const auto state = access.copy_applications();
   if (!state) return out.add_error(state.error());
+  auto versions = member_of_applications(**access.connect(), "version");
   for (const std::string& name : line.names) {
     if (const auto* stored = state->find_application(name)) {
       for (const std::string& warning : stored->owned->warnings) out.warn(warning);
-      report_application(stored_json(*stored), stored->info->descriptor, *stored->owned, out);
+      report_application(stored_json(*stored, versions), stored->info->descriptor, *stored->owned, out);
     } else {
       out.add_error(
           {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});

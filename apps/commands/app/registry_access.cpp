@@ -7,14 +7,19 @@ namespace muster::apps::app {
 
 result<grid_connection*> registry_access::connect() {
   if (connection_) return connection_.get();
-  if (const auto* agent = login_.address() ? login_.address()->agent_for_changes() : nullptr) {
+  if (const auto* agent = login_->address() ? login_->address()->agent_for_changes() : nullptr) {
     connection_ = connect_by_http(*agent, purpose_);
-  } else if (const auto& session = login_.client()) {
+  } else if (const auto& session = login_->client()) {
     connection_ = connect_by_ice(*session);
   } else {
     return fail(session.error());
   }
   return connection_.get();
+}
+
+void registry_access::disconnect() {
+  connection_.reset();
+  login_.emplace(line_.properties, purpose_);
 }
 
 result<catalog::state> registry_access::copy_applications() {

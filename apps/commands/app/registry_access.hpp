@@ -16,11 +16,13 @@ class registry_access {
  public:
   /// `line` must outlive this object.
   registry_access(const config::app_command_line& line, ice::admin_client::purpose session_purpose)
-      : line_{line}, purpose_{session_purpose}, login_{line.properties, session_purpose} {}
+      : line_{line}, purpose_{session_purpose}, login_{std::in_place, line.properties, session_purpose} {}
 
-  /// The pointer is never null, and lives as long as this object.
+  /// The pointer is never null, and lives until `disconnect`.
   [[nodiscard]] result<grid_connection*> connect();
 
+  /// The next `connect` looks for the master again.
+  void disconnect();
   /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
   /// registered objects and adapters.
   [[nodiscard]] result<catalog::state> copy_applications();
@@ -33,7 +35,7 @@ class registry_access {
  private:
   const config::app_command_line& line_;
   const ice::admin_client::purpose purpose_;
-  registry_login login_;
+  std::optional<registry_login> login_;  ///< never empty
   std::unique_ptr<grid_connection> connection_;
 };
 

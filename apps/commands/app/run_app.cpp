@@ -19,6 +19,7 @@ int run(const config::run_app& command) {
     case config::app_verb::resume:
     case config::app_verb::undo: app::continue_rollouts(*line, out); break;
     case config::app_verb::history: app::show_history(*line, out); break;
+    case config::app_verb::rollouts: app::show_rollouts(*line, out); break;
     case config::app_verb::rollback: app::roll_back(*line, out); break;
     case config::app_verb::diff:
     case config::app_verb::add:

@@ -1,4 +1,4 @@
-// `muster app history` and `muster app rollback`.
+// `muster app history`, `rollouts` and `rollback`.
 
 #include <fmt/ranges.h>
 #include <boost/json/value_to.hpp>
@@ -6,7 +6,9 @@
 #include "apps/commands/app/commands.hpp"
 #include "apps/commands/app/outline.hpp"
 #include "apps/commands/app/registry_access.hpp"
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/views.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps::app {
@@ -28,6 +30,47 @@ std::string history_text(const json::array& versions) {
     rows.back().push_back({printable(fmt::to_string(fmt::join(words, " ")))});
   }
   return operate::aligned(rows);
+}
+
+std::string rollouts_text(const json::array& rollouts) {
+  std::string out;
+  for (const auto& rollout : rollouts) {
+    out += fmt::format("{}  {} by {}: {}\n", field(rollout, "begun"), field(rollout, "kind"),
+                       printable(field(rollout, "begun_by")), field(rollout, "state"));
+    const auto cause = field(rollout, "failure");
+    if (!cause.empty()) out += fmt::format("  {}\n", printable(cause));
+    for (const auto& step : rollout.at("steps").as_array()) {
+      for (const auto& failure : step.at("failures").as_array()) {
+        if (failure.as_string() != cause) out += fmt::format("  {}\n", printable(failure.as_string()));
+      }
+    }
+    if (const auto ids = operate::left_out_text(rollout); !ids.empty()) out += fmt::format("  left out: {}\n", ids);
+  }
+  return out.empty() ? "No rollouts.\n" : out;
+}
+
+/// Returns what the rollback changes.
+result<json::value> request_rollback(const config::app_command_line& line, const grid_connection& grid) {
+  operate::pairs parameters;
+  if (!line.version.empty()) parameters.emplace_back("version", line.version);
+  if (line.starts_first || line.stops_first) {
+    parameters.emplace_back("start-first", line.starts_first ? "true" : "false");
+  }
+  // If another master completes the rollback, only this answer tells what it has done.
+  auto change = grid.call_route("GET", {"applications", line.name, "rollback"}, parameters);
+  if (!change || line.is_dry_run) return change;
+  change->as_object().erase("changes");
+
+  std::ranges::copy(rollout_parameters(line), std::back_inserter(parameters));
+  const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));
+  if (!id.empty()) parameters.emplace_back("rollout", id);
+  const auto ask = [&] {
+    return grid.call_route("POST", {"applications", line.name, "rollback"}, parameters).map([&](json::value answer) {
+      *change = std::move(answer);
+    });
+  };
+  operate::rollout_follower follower{line.properties, {line.program, line.name, id}};
+  return follower.await([&] { return with_progress(grid, line.name, ask); }).and_then([&] { return change; });
 }
 
 std::string rollback_text(const json::value& change, bool is_dry_run) {
@@ -52,22 +95,20 @@ void show_history(const config::app_command_line& line, report& out) {
   out.add({{"name", api::to_json_text(name)}, {"versions", *versions}}, history_text(versions->as_array()));
 }
 
+void show_rollouts(const config::app_command_line& line, report& out) {
+  registry_access access{line, ice::admin_client::purpose::for_reading};
+  const auto rollouts = access.connect().and_then([&](const grid_connection* grid) {
+    return grid->call_route("GET", {"rollouts"}, {{"app", line.name}});
+  });
+  if (!rollouts) return out.add_error(rollouts.error());
+  out.add({{"name", api::to_json_text(line.name)}, {"rollouts", *rollouts}}, rollouts_text(rollouts->as_array()));
+}
+
 void roll_back(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_writing};
-  const auto connection = access.connect();
-  if (!connection) return out.add_error(connection.error());
-  const auto& name = line.name;
-  auto parameters = line.is_dry_run ? operate::pairs{} : rollout_parameters(line);
-  if (!line.version.empty()) parameters.emplace_back("version", line.version);
-  json::value change;
-  const auto ask = [&] {
-    return (*connection)
-        ->call_route(line.is_dry_run ? "GET" : "POST", {"applications", name, "rollback"}, parameters)
-        .map([&](json::value answer) { change = std::move(answer); });
-  };
-  if (const auto done = line.is_dry_run ? ask() : with_progress(**connection, name, ask); !done) {
-    return out.add_error(done.error());
-  }
+  auto answer = access.connect().and_then([&](const grid_connection* grid) { return request_rollback(line, *grid); });
+  if (!answer) return out.add_error(answer.error());
+  auto& change = *answer;
   if (line.is_dry_run && !line.is_forced && !change.at("deletes_data_of").as_array().empty()) {
     out.warn("this rollback deletes data, so it needs --force");
   }

@@ -6,6 +6,7 @@
 #include "apps/commands/app/commands.hpp"
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
@@ -22,6 +23,18 @@ std::string progress_of(const boost::json::array& applications, const std::strin
                        field(rollout, "total"));
   }
   return "waiting for the servers ...";
+}
+
+/// The application's update, or else a restart of its servers. Null if the master has no record of either.
+boost::json::value unfinished_rollout(const grid_connection& grid, const std::string& name) {
+  using operate::field;
+  boost::json::value found;
+  const auto listed = grid.call_route("GET", {"rollouts"}, {{"app", name}}).value_or(boost::json::array{});
+  for (const auto& rollout : listed.as_array()) {
+    const bool is_unfinished = field(rollout, "state") == "running" || field(rollout, "state") == "interrupted";
+    if (is_unfinished && (found.is_null() || field(found, "kind") == "restart")) found = rollout;
+  }
+  return found;
 }
 
 }  // namespace
@@ -51,32 +64,39 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   return fail(outcome.error().code, "{}", printable(message));  // it may quote a server
 }
 
-boost::json::object unfinished_rollouts(const grid_connection& grid) {
-  boost::json::object rollouts;
+boost::json::object member_of_applications(const grid_connection& grid, std::string_view member) {
+  boost::json::object out;
   const auto listed = grid.call_route("GET", {"applications"});
-  if (!listed) return rollouts;
+  if (!listed) return out;
   for (const auto& application : listed->as_array()) {
-    const auto& rollout = application.at("rollout");
-    if (!rollout.is_null()) rollouts[operate::field(application, "name")] = rollout;
+    const auto* value = application.as_object().if_contains(member);
+    if (value != nullptr && !value->is_null()) out[operate::field(application, "name")] = *value;
   }
-  return rollouts;
+  return out;
 }
 
 void continue_rollouts(const config::app_command_line& line, report& out) {
-  registry_access access{line, ice::admin_client::purpose::for_writing};
-  const auto connection = access.connect();
-  if (!connection) return out.add_error(connection.error());
-  const auto& grid = **connection;
   const bool undoes = line.verb == config::app_verb::undo;
   for (const auto& name : line.names) {
-    const auto done = with_progress(grid, name, [&] {
-      return grid.call_route("POST", {"applications", name, undoes ? "undo" : "resume"}, rollout_parameters(line))
-          .map([](const auto&) {});
-    });
-    if (!done) return out.add_error(done.error());
+    registry_access access{line, ice::admin_client::purpose::for_writing};
+    const auto connection = access.connect();
+    if (!connection) return out.add_error(connection.error());
+    const auto& grid = **connection;
+    const auto rollout = unfinished_rollout(grid, name);
+    const bool is_restart = operate::field(rollout, "kind") == "restart";
+    const auto request = [&] {
+      return with_progress(grid, name, [&] {
+        return grid.call_route("POST", {"applications", name, undoes ? "undo" : "resume"}, rollout_parameters(line))
+            .map([](const auto&) {});
+      });
+    };
+    operate::rollout_follower follower{line.properties,
+                                       {line.program, name, operate::field(rollout, "id"), is_restart}};
+    if (const auto done = undoes ? request() : follower.await(request); !done) return out.add_error(done.error());
     const char* outcome = undoes ? "restored" : "updated";
-    out.add({{"name", api::to_json_text(name)}, {"outcome", outcome}},
-            fmt::format("application '{}' {}\n", name, outcome));
+    out.add({{"name", api::to_json_text(name)}, {"outcome", is_restart ? "unchanged" : outcome}},
+            is_restart ? fmt::format("the restart of application '{}' has ended\n", name)
+                       : fmt::format("application '{}' {}\n", name, outcome));
   }
 }
 

@@ -38,23 +38,6 @@ void watch_status(const command_line& line, std::optional<api_client>& registry)
   } while (pause_while_read(std::chrono::seconds{1}));
 }
 
-/// Servers that serve come last, so that their groups get help first. A group's disabled members are left out.
-json::array in_restart_order(const command_line& line, const json::array& servers) {
-  const bool is_group = std::ranges::count(line.selection, "group", &pairs::value_type::first) != 0;
-  json::array out;
-  for (const auto& server : servers) {
-    if (is_group && field(server, "enabled") == "false") {
-      print_warning(line.program, printable(field(server, "id")) + " is disabled, and is not restarted");
-    } else {
-      out.push_back(server);
-    }
-  }
-  std::stable_partition(out.begin(), out.end(), [](const json::value& server) {
-    return field(server, "state") != "active" || !field(server, "check_failure").empty();
-  });
-  return out;
-}
-
 void warn_of_next_start(const command_line& line, const json::value& server) {
   const auto activation = field(server, "activation");
   if (field(server, "enabled") != "true" || (activation != "always" && activation != "on-demand")) return;
@@ -67,12 +50,11 @@ void warn_of_next_start(const command_line& line, const json::value& server) {
 /// Returns the answers of the servers for which the verb has succeeded.
 json::array apply_to_servers(const command_line& line, const api_client& registry, const json::array& servers) {
   const bool describes = line.verb == "describe";
-  const bool rolls = line.verb == "restart";
   const auto apply = [&](const std::string& id) {
     return describes ? registry.call("GET", {"servers", id})
                      : registry.call("POST", {"servers", id, line.verb}, line.parameters);
   };
-  const std::size_t in_flight_max = rolls ? 1 : 32;
+  constexpr std::size_t in_flight_max = 32;
   std::deque<std::future<result<json::value>>> in_flight;
   json::array answers;
   for (std::size_t i = 0; i < servers.size(); ++i, in_flight.pop_front()) {
@@ -84,10 +66,7 @@ json::array apply_to_servers(const command_line& line, const api_client& registr
     auto answer = in_flight.front().get();
     show_progress({});
     if (!answer) {
-      const bool gives_up = rolls && i + 1 < servers.size();
-      print_error(line.program, fmt::format("{}: {}{}", id, printable(answer.error().message),
-                                            gives_up ? "; the servers after it were not restarted" : ""));
-      if (gives_up) break;
+      print_error(line.program, fmt::format("{}: {}", id, printable(answer.error().message)));
       continue;
     }
     if (!line.writes_json && describes) fmt::print("{}{}", i == 0 ? "" : "\n", detail_view(*answer));
@@ -210,9 +189,10 @@ result<int> forget_member(const command_line& line, const api_client& registry) 
 result<int> command_servers(const command_line& line, const api_client& registry) {
   const auto selected = registry.call("GET", {"servers"}, line.selection);
   if (!selected) return try_application(line, registry, selected.error());
-  const auto servers = line.verb == "restart" ? in_restart_order(line, selected->as_array()) : selected->as_array();
+  const auto& servers = selected->as_array();
   if (servers.empty()) return fail(errc::not_found, "no server matches");
   if (line.verb == "logs") return show_logs(line, registry, servers);
+  if (line.verb == "restart") return restart_servers(line, registry, servers);
   const auto answers = apply_to_servers(line, registry, servers);
   if (line.writes_json) fmt::print("{}", json_line(answers));
   return answers.size() == servers.size() ? 0 : 1;

@@ -19,6 +19,9 @@ using command_line = config::operate_command_line;
 /// Works on the folder of a stopped node, and calls no replica.
 [[nodiscard]] result<int> leave_grid(const command_line& line);
 [[nodiscard]] result<int> command_servers(const command_line& line, const api_client& registry);
+/// Defined in restart.cpp.
+[[nodiscard]] result<int> restart_servers(const command_line& line, const api_client& registry,
+                                          const json::array& selected);
 /// Defined in services.cpp.
 [[nodiscard]] result<int> command_service(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> watch_services(const command_line& line);

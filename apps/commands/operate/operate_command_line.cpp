@@ -47,7 +47,8 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"servers", "stop", "Stop servers, and wait until they have ended.", "--app Shop",
      "Disable them first to keep them from starting again."},
     {"servers", "restart", "Withdraw, restart and check one server at a time.", "--group Tills",
-     "It ends at the first failure."},
+     "It is a rollout, so it goes on if you interrupt the command. It ends at the first failure, or with `muster app "
+     "undo`."},
     {"servers", "enable", "Let servers start, and let clients find them.", "shop-1"},
     {"servers", "disable", "Keep servers from starting, and hide them from clients.", "shop-1"},
     {"servers", "signal", "Send a signal to servers.", "shop-1 SIGHUP"},
@@ -143,6 +144,10 @@ void add_server_options(verb_parser& parser, const operate_row& row, operate_com
     add_parameter(parser, line.parameters, "--delay", "TIME",
                   "How long a withdrawn member still runs, up to 24h. Default: 1s.")
         ->check(check_delay);
+    add_parameter(parser, line.parameters, "--stable", "TIME",
+                  "How long each server must keep passing before the restart goes on, up to 24h. Default: 0s.")
+        ->check(check_delay);
+    add_switch(parser, line.parameters, "--allow-down", "Leave out the nodes that are down, or whose disks fail.");
   }
   if (row.verb == "logs") add_log_options(parser, line);
 }

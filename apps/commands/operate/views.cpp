@@ -75,9 +75,11 @@ std::string rollout_text(const json::value& rollout) {
   if (running == "false") state = "interrupted";
   if (running == "true") state = field(rollout, "failure").empty() ? "running" : "going back";
   if (const auto user = field(rollout, "begun_by"); !user.empty()) state += ", begun by " + user;
-  return fmt::format("{}; {} of {} servers have the new descriptor", state, field(rollout, "switched"),
-                     field(rollout, "total"));
+  return fmt::format("{}; {} of {} servers {}", state, field(rollout, "switched"), field(rollout, "total"),
+                     field(rollout, "kind") == "restart" ? "are restarted" : "have the new descriptor");
 }
+
+std::string left_out_text(const json::value& rollout) { return printable(cell_of(rollout, "left_out").text); }
 
 std::string state_text(const json::value& item) {
   return fmt::format("{}{}{}", field(item, "state"), field(item, "enabled") == "false" ? ",disabled" : "",

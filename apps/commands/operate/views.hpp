@@ -21,4 +21,7 @@ namespace muster::apps::operate {
 
 [[nodiscard]] std::string json_line(const json::value& value);
 
+/// For an item of `/api/v1/rollouts`: the servers that it has left out, separated by commas.
+[[nodiscard]] std::string left_out_text(const json::value& rollout);
+
 }  // namespace muster::apps::operate

@@ -10,7 +10,9 @@
 #include "apps/commands/app/commands.hpp"
 #include "apps/commands/app/outline.hpp"
 #include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/run/kept_options.hpp"
 #include "apps/commands/run/program_change.hpp"
 #include "apps/commands/run/survey.hpp"
 #include "apps/common/print_result.hpp"
@@ -42,7 +44,11 @@ result<void> prepare(const config::deploy_program& command, const program_templa
   auto found = survey_grid(*start.grid, command.name);
   if (!found) return fail(found.error());
   start.found = *std::move(found);
-  return plan_application(command, program, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
+  const auto line = command.keeps ? with_kept_options(command, start.found) : command;
+  if (!line) return fail(line.error());
+  const auto whole = command.keeps && !line->command.empty() ? template_of(*line) : program;
+  if (!whole) return fail(whole.error());
+  return plan_application(*line, *whole, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
 }
 
 /// Tries again while the agent may be starting.
@@ -71,7 +77,7 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
 result<void> print_descriptor(const config::deploy_program& command, const program_template& program) {
   starting_point start{std::make_unique<operate::api_client>(command.properties)};
   if (auto surveyed = prepare(command, program, start); !surveyed) {
-    if (program.exe.empty()) return surveyed;
+    if (program.exe.empty() || command.keeps) return surveyed;
     std::vector<known_node> nodes{{os::host_name()}};
     for (const auto& name : command.nodes) nodes.push_back({name});
     auto planned = plan_application(command, program, {.nodes = nodes});
@@ -102,6 +108,16 @@ void print_check_warning(const operate::api_client& grid, const std::string& nam
     if (warning.empty()) continue;
     std::ignore = std::fflush(stdout);
     return print_warning("muster run", printable(fmt::format("'{}': {}", field(server, "id"), warning)));
+  }
+}
+
+/// A copy on a failing disk still passes, but with its previous program.
+void print_held_copies(const operate::api_client& grid, const program_application& wanted) {
+  const auto problems = grid.call("GET", {"problems"}).value_or(boost::json::array{});
+  for (const auto& problem : problems.as_array()) {
+    const auto is_subject = [&](const auto& copy) { return wanted.server_of(copy.first) == field(problem, "subject"); };
+    if (field(problem, "kind") != "installation_failed" || std::ranges::none_of(wanted.copies, is_subject)) continue;
+    print_warning("muster run", printable(field(problem, "message")));
   }
 }
 
@@ -142,6 +158,7 @@ result<void> report_copies(const config::deploy_program& command, const starting
                printable(wanted.copies.at(number)));
   }
   print_check_warning(*start.grid, wanted.name);
+  if (command.allows_down_nodes) print_held_copies(*start.grid, wanted);
   if (!tally->troubles.empty()) return fail(errc::conflict, "{}", tally->troubles.begin()->second);
   if (away.size() < wanted.copies.size() || command.allows_down_nodes) return {};
   return fail(errc::conflict, "the change is stored, but the nodes of all copies are down or drained");
@@ -155,6 +172,11 @@ void report_changes(const config::deploy_program& command, const starting_point&
   if (!changes.empty() && (deployed || command.is_dry_run)) {
     report.say("{} {}:\n{}", command.name, command.is_dry_run ? "would change" : "changes", app::changes_text(changes));
     std::ignore = std::fflush(stdout);
+  }
+  if (deployed && !command.has_copies && deployed->copies.size() > start.wanted.copies.size()) {
+    print_warning("muster run", fmt::format("without --copies or --keep, only one of the {1} copies stays; to get them "
+                                            "back: muster run {0} --copies {1}",
+                                            command.name, deployed->copies.size()));
   }
   if (!command.is_dry_run) return;
   report.fields["changed"] = !changes.empty();
@@ -171,10 +193,34 @@ operate::pairs policy_of(const config::deploy_program& command, const grid_surve
   return policy;
 }
 
+/// Returns whether the descriptor was the deployed one. After a change of the master, `start` has a new connection.
+result<bool> send_descriptor(const config::deploy_program& command, starting_point& start) {
+  const auto& grid = *start.grid;
+  auto policy = policy_of(command, start.found);
+  bool is_unchanged = false;
+  const auto send = [&] {
+    return grid.call("POST", {"applications", "sync"}, policy, descriptor_text(start.wanted))
+        .map([&](const auto& change) { is_unchanged = field(change, "outcome") == "unchanged"; });
+  };
+  const auto request = [&] {
+    return app::with_progress([&] { return grid.call("GET", {"applications"}); }, command.name, send);
+  };
+  if (!start.found.deployed) return request().map([] { return false; });
+
+  const auto id = operate::new_rollout_id(grid.call("GET", {"replicas"}, {{"at", "master"}}));
+  if (!id.empty()) policy.emplace_back("rollout", id);
+  operate::rollout_follower follower{command.properties, {"muster run", command.name, id}};
+  if (const auto outcome = follower.await(request); !outcome) return fail(outcome.error());
+  if (!follower.record().is_null()) {
+    start.grid = std::make_unique<operate::api_client>(command.properties);
+    if (auto now = survey_grid(*start.grid, command.name)) start.found.nodes = std::move(now->nodes);
+  }
+  return is_unchanged;
+}
+
 result<void> deploy(const config::deploy_program& command, const program_template& program) {
-  const auto start = await_grid(command, program);
+  auto start = await_grid(command, program);
   if (!start) return fail(start.error());
-  const auto& grid = *start->grid;
   const auto& wanted = start->wanted;
   const auto& before = start->found.deployed;
   deployment_report report{command.writes_json, {{"name", wanted.name}, {"copies", wanted.copies.size()}}};
@@ -183,22 +229,17 @@ result<void> deploy(const config::deploy_program& command, const program_templat
     print_result(report.writes_json, report.fields, /*text=*/"");
     return {};
   }
-  bool is_unchanged = false;
-  const auto deployed = app::with_progress(
-      [&] { return grid.call("GET", {"applications"}); }, wanted.name,
-      [&] {
-        return grid.call("POST", {"applications", "sync"}, policy_of(command, start->found), descriptor_text(wanted))
-            .map([&](const auto& change) { is_unchanged = field(change, "outcome") == "unchanged"; });
-      });
+  const auto deployed = send_descriptor(command, *start);
+  const bool is_unchanged = deployed.value_or(false);
   report.fields.insert({{"passing", 0}, {"asleep", 0}, {"away", 0}, {"changed", !is_unchanged}});
-  auto outcome = deployed.and_then([&] { return report_copies(command, *start, report); });
+  auto outcome = deployed.and_then([&](bool) { return report_copies(command, *start, report); });
   if (deployed && before && before->copies.size() != wanted.copies.size()) {
     report.say("The number of copies has changed from {} to {}.\n", before->copies.size(), wanted.copies.size());
   }
   if (is_unchanged && !wanted.copies.empty()) {
     report.say("Nothing has changed. To restart it: muster servers restart --app {}\n", wanted.name);
   }
-  if ((outcome || !before) && grid.call("GET", {"applications", wanted.name})) {
+  if ((outcome || !before) && start->grid->call("GET", {"applications", wanted.name})) {
     report.say("To remove it: muster app remove {}\n", wanted.name);
   }
   if (deployed) print_result(report.writes_json, report.fields, /*text=*/"");

@@ -17,7 +17,9 @@ struct program_application {
   program_template program{};
   placed_copies copies{};
   std::vector<std::string> allowed_nodes{};  ///< of `--on`; they are stored for a later change of `--copies` alone
-  std::vector<std::string> former_nodes{};   ///< after `--copies 0`: where the copies were, and may have their files
+  /// After `--copies 0`: where the copies were, and may have their files. Also after an update that has removed copies
+  /// for want of `--copies`, which tells a rollback to bring them back.
+  std::vector<std::string> former_nodes{};
   /// With `--start-first` the old and the new copies run side by side, so their ids change between `web-1` and
   /// `web-1b`.
   bool has_second_ids{false};

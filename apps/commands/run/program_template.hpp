@@ -30,7 +30,7 @@ struct program_template {
 /// descriptor cannot say. `wanted` has a program.
 [[nodiscard]] result<program_template> template_of(config::deploy_program wanted);
 
-/// For a command without a program. Fails with `invalid_argument` if an option describes one.
+/// For a command without a program. Fails with `invalid_argument` if an option describes one, unless it has `--keep`.
 [[nodiscard]] result<void> check_only_scales(const config::deploy_program& wanted);
 
 }  // namespace muster::apps

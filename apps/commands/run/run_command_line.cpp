@@ -15,12 +15,13 @@ constexpr const char* run_help =
     "The program and its arguments follow `--`. Each copy gets a free port, as {port} in its arguments and as $PORT. "
     "No file is copied: the program and the folder must have the same paths on each node.\n"
     "The command waits until all copies pass their check. With other arguments, it replaces one copy after the other, "
-    "and goes back at the first failure. Give all options again. `muster app rollback` brings an earlier version back.";
+    "and goes back at the first failure. Give all options again, or --keep. `muster app rollback` brings an earlier "
+    "version back.";
 
 constexpr const char* run_examples = R"({program} web --copies 3 --check /health -- ./web --port '{port}'
 
 # Replace one copy after the other:
-{program} web --copies 3 --check /health -- ./web-2 --port '{port}'
+{program} web --keep -- ./web-2 --port '{port}'
 
 # Start at the first DNS query:
 {program} reports --on-demand -- ./reports --port '{port}'
@@ -57,7 +58,8 @@ void add_placement_options(verb_parser& verb, deploy_program& out) {
   verb.add_value("--copies", "N", out.copies,
                  "How many copies to run, from 0 to 1000. 0 stops the service and keeps it. Without a program, only "
                  "this number changes. Copies that do not serve go first. Default: 1.")
-      ->check(CLI::Range(0, 1000).description(""));
+      ->check(CLI::Range(0, 1000).description(""))
+      ->each([&out](const std::string&) { out.has_copies = true; });
   verb.add_value("--on", "NODE,...", out.nodes, "Use only these nodes. Default: all that run programs.")
       ->delimiter(',');
   verb.add_flag("--on-demand", out.is_on_demand, "Start a copy only when a caller asks for the service.");
@@ -93,6 +95,9 @@ void add_health_options(verb_parser& verb, deploy_program& out) {
 }
 
 void add_update_options(verb_parser& verb, deploy_program& out) {
+  verb.add_flag("--keep", out.keeps,
+                "Change only what this line names. --env and --tag add to the deployed ones. A program replaces the "
+                "deployed one with all its arguments.");
   verb.add_flag("--start-first", out.starts_first,
                 "In an update, start the new copies before the old ones stop. It excludes --port.");
   verb.add_value("--delay", "TIME", out.delay,
@@ -111,9 +116,10 @@ void add_update_options(verb_parser& verb, deploy_program& out) {
 
 void declare_run(verb_parser& verb, run_command& parsed) {
   verb.description("Run copies of any program as a service, or update them.");
-  verb.manual = {.description = run_help,
-                 .usage = {"NAME [OPTIONS] -- PROGRAM [ARGUMENT...]", "NAME --copies N [OPTIONS]"},
-                 .examples = run_examples};
+  verb.manual = {
+      .description = run_help,
+      .usage = {"NAME [OPTIONS] -- PROGRAM [ARGUMENT...]", "NAME --keep [OPTIONS]", "NAME --copies N [OPTIONS]"},
+      .examples = run_examples};
   auto& out = verb.values_for<deploy_program>(parsed);
   verb.add_operand("NAME", out.name,
                    "The name of the service, and of its application: up to 63 letters, digits, hyphens and "
@@ -135,10 +141,11 @@ void declare_run(verb_parser& verb, run_command& parsed) {
 result<run_command> parse_run(std::span<const std::string> arguments) {
   const auto separator = std::ranges::find(arguments, "--");
   const std::span own{arguments.begin(), separator};
-  const bool only_scales = separator == arguments.end() &&
-                           std::ranges::any_of(own, [](const auto& word) { return word.starts_with("--copies"); });
+  const bool needs_no_program = separator == arguments.end() && std::ranges::any_of(own, [](const auto& word) {
+                                  return word.starts_with("--copies") || word == "--keep";
+                                });
   const bool has_program = arguments.end() - separator >= 2 && !separator[1].empty();
-  if (std::ranges::none_of(own, asks_for_help) && !has_program && !only_scales) {
+  if (std::ranges::none_of(own, asks_for_help) && !has_program && !needs_no_program) {
     return fail(errc::invalid_argument, "the program must follow `--`, as in: muster run web -- ./web");
   }
   auto parsed = parse_verb("muster run", declare_run, own);

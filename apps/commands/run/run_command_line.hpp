@@ -16,10 +16,12 @@ class verb_parser;
 /// `muster run NAME … -- PROGRAM …`
 struct deploy_program {
   std::string name{};
-  std::vector<std::string> command{};  ///< the program and its arguments; empty to change only `copies`
+  std::vector<std::string> command{};  ///< the program and its arguments; empty to keep the deployed ones
   int copies{1};
-  int port{0};          ///< 0: each node chooses
-  std::string check{};  ///< a path, `tcp`, `none`, or a value of `Muster.Check`
+  bool has_copies{false};  ///< the line names their number
+  bool keeps{false};       ///< what the line does not name stays as it is deployed
+  int port{0};             ///< 0: each node chooses
+  std::string check{};     ///< a path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
   std::string delay{};
   std::string stable_time{};

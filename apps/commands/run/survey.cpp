@@ -42,6 +42,7 @@ result<void> read_deployed(const operate::api_client& grid, const std::string& n
                 name);
   }
   found.tag = field(*application, "tag");
+  found.was_started_first = field(*application, "started_first") == "true";
   auto tally = count_copies(grid, *found.deployed).value_or(copies_tally{});
   found.serving = std::move(tally.passing);
   found.serving.merge(tally.asleep);
@@ -98,8 +99,10 @@ result<program_application> plan_application(config::deploy_program command, con
   if (last_copies.empty()) {
     for (const auto& node : before.former_nodes) last_copies.emplace(static_cast<int>(last_copies.size()) + 1, node);
   }
-  out.former_nodes.clear();
-  if (command.copies == 0) {
+  const bool is_update = out.program != before.program;
+  if (is_update || command.has_copies || before.copies.empty()) out.former_nodes.clear();
+  const bool drops_copies = is_update && !command.has_copies && command.copies < std::ssize(before.copies);
+  if (command.copies == 0 || drops_copies) {
     for (const auto& [number, node] : last_copies) out.former_nodes.push_back(node);
   }
   auto placed = place_copies(command, out.program.has_fixed_port(), found.nodes, last_copies, found.serving);
@@ -108,7 +111,7 @@ result<program_application> plan_application(config::deploy_program command, con
   const bool moves_copy = std::ranges::any_of(before.copies, [&](const auto& copy) {
     return out.copies.contains(copy.first) && out.copies.at(copy.first) != copy.second;
   });
-  const bool replaces_copies = !before.copies.empty() && (out.program != before.program || moves_copy);
+  const bool replaces_copies = !before.copies.empty() && (is_update || moves_copy);
   // A rollout starts the servers that it adds, and only then withdraws and stops those that it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
   return check_environment_file(out, found.nodes).map([&] { return out; });

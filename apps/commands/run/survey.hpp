@@ -17,6 +17,7 @@ struct grid_survey {
   std::set<int> serving{};  ///< the numbers of the deployed copies that pass, or sleep
   /// For the parameter `if-tag`. Empty if a replica is too old for that.
   std::string tag{};
+  bool was_started_first{false};  ///< by its last update
 };
 
 [[nodiscard]] result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name);

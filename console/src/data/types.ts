@@ -62,6 +62,8 @@ export interface Server {
   pid: number | null;
   started_at: string | null;
   restarts: number | null;
+  memory_bytes: number | null;
+  cpu_s: number | null;
   last_failure: Failure | null;
   check_failure: string | null;
 }
@@ -86,6 +88,8 @@ export interface LogPiece {
 }
 
 export interface Rollout {
+  application: string;
+  kind: string;
   switched: number;
   total: number;
   failure: string | null;
@@ -93,6 +97,7 @@ export interface Rollout {
 }
 export interface Application {
   name: string;
+  version: number;
   revision: number;
   updated: string;
   updated_by: string;
@@ -199,4 +204,5 @@ export interface Picture {
   groups: Map<string, Group>;
   services: Map<string, Service>;
   members: Map<string, Member>;
+  restarts: Map<string, Rollout>;
 }

@@ -21,6 +21,7 @@ const columns: Column<Application & { states: string[] }>[] = [
     value: ({ servers }) => servers,
     cell: ({ states }) => <Shares counts={tally(states)} />,
   },
+  { title: "Version", value: ({ version }) => version },
   { title: "Revision", value: ({ revision }) => revision },
   { title: "Updated", value: ({ updated }) => updated, cell: ({ updated }) => <Ago time={updated} /> },
   { title: "By", value: (one) => one.updated_by },
@@ -55,7 +56,7 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
     </span>
   );
   return (
-    <Card title={`Rolling update of ${name}`} aside={actions}>
+    <Card title={`${rollout.kind === "update" ? "Rolling update" : "Rollback"} of ${name}`} aside={actions}>
       <div className="form">
         <label>
           {rollout.switched} of {count(rollout.total, "server")} switched
@@ -71,6 +72,19 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
     </Card>
   );
 }
+
+/** The progress of each rolling restart. */
+export const RestartCards = (): ReactElement[] =>
+  [...useGrid().restarts].map(([id, { application, switched, total, begun_by: user }]) => (
+    <Card key={id} title={`Rolling restart of ${application}`}>
+      <div className="form">
+        <label>
+          {switched} of {count(total, "server")} restarted{user && ` · begun by ${user}`}
+          <progress value={switched} max={total} />
+        </label>
+      </div>
+    </Card>
+  ));
 
 export function Applications(): ReactElement {
   const { applications, servers } = useGrid();
@@ -88,6 +102,7 @@ export function Applications(): ReactElement {
       {[...applications.keys()].map((name) => (
         <RolloutCard key={name} name={name} />
       ))}
+      <RestartCards />
       <Card>
         <Table noun="applications" rows={[...rows.values()]} columns={columns} empty={empty} />
       </Card>
@@ -121,7 +136,8 @@ export function ApplicationPage({ name }: { name: string }): ReactElement {
       actions={actions}
       about={
         <>
-          Revision {application.revision}, deployed <Ago time={application.updated} /> by {application.updated_by}
+          Version {application.version}, revision {application.revision}, deployed <Ago time={application.updated} /> by{" "}
+          {application.updated_by}
         </>
       }
     >

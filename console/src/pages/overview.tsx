@@ -8,7 +8,7 @@ import { Problems } from "../parts/problems";
 import { Shares, State, tally, urgencyOf } from "../parts/state";
 import { byName, capitalised, count } from "../parts/text";
 import { Tiles } from "../parts/tiles";
-import { RolloutCard } from "./applications";
+import { RestartCards, RolloutCard } from "./applications";
 import { NoNodes } from "./nodes";
 import { lagOf, useReplicas } from "./replicas";
 
@@ -82,6 +82,7 @@ export function Overview(): ReactElement {
       {[...grid.applications.keys()].map((name) => (
         <RolloutCard key={name} name={name} />
       ))}
+      <RestartCards />
       <div className="totals">
         <Total page="services" states={statesOf(grid.services)} />
         <Total page="servers" states={[...grid.servers.values()].map(stateOf)} />

@@ -7,7 +7,7 @@ import { Action } from "../parts/action";
 import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { State } from "../parts/state";
-import { Ago } from "../parts/text";
+import { Ago, inSeconds, mebibytes } from "../parts/text";
 import { Log } from "./log";
 
 function ServerActions({ server: { id, node, state, enabled } }: { server: Server }): ReactElement {
@@ -57,6 +57,8 @@ function KnownServer({ server }: { server: Server }): ReactElement {
               Activation: detail?.activation,
               Started: server.started_at && <Ago time={server.started_at} />,
               Restarts: server.restarts,
+              Memory: mebibytes(server.memory_bytes),
+              "Processor time": inSeconds(server.cpu_s),
               Command: detail?.exe && <code>{[detail.exe, ...(detail.options ?? [])].join(" ")}</code>,
               Environment: !!detail?.environment?.length && <code>{detail.environment.join(" ")}</code>,
             }}

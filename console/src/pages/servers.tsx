@@ -3,7 +3,7 @@ import { useGrid, useServerState } from "../data/grid";
 import type { Server } from "../data/types";
 import { Card, Empty, Link, Page } from "../parts/layout";
 import { type Column, Table } from "../parts/table";
-import { Ago } from "../parts/text";
+import { Ago, mebibytes } from "../parts/text";
 
 const columns: Column<Server>[] = [
   { title: "Server", value: ({ id }) => id, cell: ({ id }) => <Link page="servers" name={id} /> },
@@ -20,6 +20,7 @@ const columns: Column<Server>[] = [
     cell: (one) => one.started_at && <Ago time={one.started_at} />,
   },
   { title: "Restarts", width: "6rem", value: ({ restarts }) => restarts },
+  { title: "Memory", width: "7rem", value: (one) => one.memory_bytes, cell: (one) => mebibytes(one.memory_bytes) },
   { title: "Last failure", width: "24%", value: (one) => one.check_failure ?? one.last_failure?.cause },
 ];
 

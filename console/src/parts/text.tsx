@@ -4,6 +4,10 @@ const collator = new Intl.Collator("en", { numeric: true });
 export const byName = (left: string, right: string): number => collator.compare(left, right);
 export const count = (amount: number, noun: string): string =>
   `${amount.toLocaleString("en")} ${noun}${amount === 1 ? "" : "s"}`;
+export const mebibytes = (bytes: number | null): string | null =>
+  bytes === null ? null : `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+export const inSeconds = (seconds: number | null): string | null =>
+  seconds === null ? null : `${seconds.toFixed(1)} s`;
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 export const spoken = (identifier: string): string => capitalised(identifier.replaceAll("_", " "));
 

@@ -121,11 +121,22 @@ class applier {
     rows_.push_back(erasure_row(table::applications, *row_key));
     if (had_rollout) rows_.push_back(erasure_row(table::rollouts, *row_key));
     append_history_rows(history, /*after=*/{}, rows_);
+    erase_records(editor_.rollouts(), proposed.name, rows_);
     return {};
   }
 
   [[nodiscard]] result<void> operator()(const set_rollout& proposed) {
-    return store(build_rolled_application(current_, proposed.rollout->target->name, proposed.rollout));
+    auto stored = store(build_rolled_application(current_, proposed.rollout->target->name, proposed.rollout));
+    if (stored && proposed.record) put_record(editor_.rollouts(), proposed.record, serial_, rows_);
+    return stored;
+  }
+  [[nodiscard]] result<void> operator()(const record_rollout& proposed) {
+    const auto& record = *proposed.record;
+    if (!record.is_restart() && current_.rollouts().get(record.id) == nullptr) {
+      return fail(errc::not_found, "the rollout has ended");
+    }
+    put_record(editor_.rollouts(), proposed.record, serial_, rows_);
+    return {};
   }
   [[nodiscard]] result<void> operator()(const remove_rollout& proposed) {
     return store(build_rolled_application(current_, proposed.application, /*rolling=*/nullptr));
@@ -184,9 +195,13 @@ class applier {
     const auto& record = **application;
     const bool ends_rollout = !record.rollout && has_rollout(record.id());
     const auto history = history_of(record.id());
+    const ref<catalog::application> before{current_.find_application(record.id())};
     if (auto stored = store_application(current_, *application, origin_); !stored) return stored;
     rows_.push_back(record.rollout ? rollout_row_of(record) : row_of(record));
-    if (ends_rollout) rows_.push_back(erasure_row(table::rollouts, record.row_key));
+    if (ends_rollout) {
+      rows_.push_back(erasure_row(table::rollouts, record.row_key));
+      end_record(editor_.rollouts(), *before, record, rows_);
+    }
     append_history_rows(history, record.history, rows_);
     return {};
   }

@@ -13,6 +13,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/rollout.hpp"
+#include "muster/grid/catalog/rollout_log.hpp"
 #include "muster/grid/catalog/tokens.hpp"
 
 namespace muster::catalog {
@@ -90,6 +91,12 @@ struct remove_application {
 /// Begins or advances an application's rollout. A sync or a removal of the application ends it.
 struct set_rollout {
   std::shared_ptr<const catalog::rollout> rollout;
+  std::shared_ptr<const rollout_record> record{};  ///< null while a replica is older than 0.6.0
+};
+
+/// Stores a step of a restart, or that a rollout is interrupted. It changes no application.
+struct record_rollout {
+  std::shared_ptr<const rollout_record> record;
 };
 
 /// Ends a rollout, and leaves the application as it was before.
@@ -97,10 +104,10 @@ struct remove_rollout {
   std::string application;
 };
 
-/// A change of the catalog (the registry's data). Its `shared_ptr` members are never null.
+/// A change of the catalog (the registry's data). Its `shared_ptr` members are not null, unless they say so.
 using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
                             add_application, sync_application, update_application, remove_application, set_rollout,
-                            remove_rollout, change_services, put_token, remove_token>;
+                            remove_rollout, change_services, put_token, remove_token, record_rollout>;
 
 /// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do, or if the
 /// change can succeed only after one that needed such a version.

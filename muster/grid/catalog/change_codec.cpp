@@ -33,6 +33,8 @@ enum class kind : std::uint8_t {
   remove_token = 15,
   sync_with_history = 16,
   update_with_history = 17,
+  set_rollout_with_record = 18,
+  record_rollout = 19,
 };
 
 class change_writer {
@@ -88,8 +90,13 @@ class change_writer {
     out_.string(proposed.name);
   }
   void operator()(const set_rollout& proposed) {
-    begin(kind::set_rollout);
+    begin(proposed.record ? kind::set_rollout_with_record : kind::set_rollout);
     out_.blob(encode(*proposed.rollout));
+    if (proposed.record) out_.blob(encode(*proposed.record));
+  }
+  void operator()(const record_rollout& proposed) {
+    begin(kind::record_rollout);
+    out_.blob(encode(*proposed.record));
   }
   void operator()(const remove_rollout& proposed) {
     begin(kind::remove_rollout);
@@ -133,6 +140,9 @@ class change_reader {
   }
   [[nodiscard]] encoded_proxy proxy() { return value_or_default(encoded_proxy::read(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const rollout> rolling() { return value_or_default(decode_rollout(in_.blob())); }
+  [[nodiscard]] std::shared_ptr<const rollout_record> record() {
+    return value_or_default(decode_rollout_record(in_.blob()));
+  }
   [[nodiscard]] change_services services() { return value_or_default(decode_edit(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> application() {
     return std::make_shared<const IceGrid::ApplicationDescriptor>(
@@ -176,6 +186,8 @@ class change_reader {
     case kind::update_application: return update_application{in.edit(), in.update()};
     case kind::remove_application: return remove_application{in.string()};
     case kind::set_rollout: return set_rollout{in.rolling()};
+    case kind::set_rollout_with_record: return set_rollout{in.rolling(), in.record()};
+    case kind::record_rollout: return record_rollout{in.record()};
     case kind::remove_rollout: return remove_rollout{in.string()};
     case kind::change_services: return in.services();
     case kind::put_token: return put_token{{in.string(), in.string(), in.string()}};
@@ -220,7 +232,9 @@ std::string_view version_needed_for(const change& proposed) {
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
     return withdraws || std::holds_alternative<register_instance>(services->edit) ? "0.2" : "";
   }
+  if (std::holds_alternative<record_rollout>(proposed)) return "0.6";
   if (const auto* rolled = std::get_if<set_rollout>(&proposed)) {
+    if (rolled->record) return "0.6";
     return rolled->rollout->stable_time != duration{} ? "0.5" : "0.2";
   }
   return std::holds_alternative<remove_rollout>(proposed) ? "0.2" : "";

@@ -52,6 +52,11 @@ struct describer {
   std::string operator()(const set_rollout& proposed) const {
     return fmt::format("roll application `{}': {}", proposed.rollout->target->name, progress_text(*proposed.rollout));
   }
+  std::string operator()(const record_rollout& proposed) const {
+    const auto& record = *proposed.record;
+    return fmt::format("record the {} of application `{}': {}", to_string(record.kind), record.applications.front(),
+                       progress_text(record));
+  }
   std::string operator()(const remove_rollout& proposed) const {
     return fmt::format("undo the rollout of application `{}'", proposed.application);
   }

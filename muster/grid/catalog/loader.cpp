@@ -66,6 +66,10 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
       return decode_token(value).map([&](const auto& found) {
         state_editor{state_}.tokens().put(found.hash, {found, key});
       });
+    case table::rollout_log:
+      return decode_rollout_record(value).map([&](const auto& found) {
+        state_editor{state_}.rollouts().put(found->id, {found, key});
+      });
     case table::versions:
       return read_version_row(key, value).map([&](former_version found) {
         auto& history = histories_[found.application_key];

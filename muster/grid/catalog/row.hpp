@@ -18,13 +18,14 @@ enum class table : std::uint8_t {
   withdrawals = 6,
   external_hosts = 7,
   tokens = 8,
-  versions = 9
+  versions = 9,
+  rollout_log = 10
 };
 /// Code that must cover all stored data loops over this list and switches without a default. So the compiler shows
 /// each place that a new table needs.
-inline constexpr std::array tables{table::objects,        table::adapters,  table::applications,
-                                   table::rollouts,       table::instances, table::withdrawals,
-                                   table::external_hosts, table::tokens,    table::versions};
+inline constexpr std::array tables{table::objects,   table::adapters,    table::applications,   table::rollouts,
+                                   table::instances, table::withdrawals, table::external_hosts, table::tokens,
+                                   table::versions,  table::rollout_log};
 
 /// A write to the database. It stores `value` under `key`, or erases the record if there is no value.
 ///

@@ -68,6 +68,9 @@ std::optional<row> row_cursor::next_in(table source) {
     case table::external_hosts:
       for (; searches(host_); ++host_) found = row_of(host_->value);
       break;
+    case table::rollout_log:
+      for (; searches(logged_); ++logged_) found = row_of(logged_->value);
+      break;
     case table::tokens:
       for (; searches(token_); ++token_) found = row_of(token_->value);
       break;

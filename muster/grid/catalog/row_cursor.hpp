@@ -40,6 +40,7 @@ class row_cursor {
   named_map<withdrawal>::iterator withdrawal_{state_.services().withdrawals.begin()};
   named_map<stored_host>::iterator host_{state_.services().external_hosts.begin()};
   token_map::iterator token_{state_.tokens().begin()};
+  rollout_log::iterator logged_{state_.rollouts().begin()};
 };
 
 }  // namespace muster::catalog

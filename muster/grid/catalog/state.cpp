@@ -76,7 +76,8 @@ bool operator==(const state& left, const state& right) {
          same(left.applications_, right.applications_) && same(left.servers_, right.servers_) &&
          same(left.services_.instances, right.services_.instances) &&
          same(left.services_.withdrawals, right.services_.withdrawals) &&
-         same(left.services_.external_hosts, right.services_.external_hosts) && same(left.tokens_, right.tokens_);
+         same(left.services_.external_hosts, right.services_.external_hosts) && same(left.tokens_, right.tokens_) &&
+         same(left.rollouts_, right.rollouts_);
 }
 
 }  // namespace muster::catalog

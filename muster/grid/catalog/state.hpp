@@ -11,6 +11,7 @@
 #include "muster/grid/catalog/object.hpp"
 #include "muster/grid/catalog/persistent_map.hpp"
 #include "muster/grid/catalog/replica_group.hpp"
+#include "muster/grid/catalog/rollout_log.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
 #include "muster/grid/catalog/tokens.hpp"
 
@@ -89,6 +90,7 @@ class state {
 
   [[nodiscard]] const service_tables& services() const noexcept { return services_; }
   [[nodiscard]] const token_map& tokens() const noexcept { return tokens_; }
+  [[nodiscard]] const rollout_log& rollouts() const noexcept { return rollouts_; }
 
   /// Null if no name is disputed. This version of Muster refuses a change that would cause a dispute. But an earlier
   /// version did not check the ids in templates, so the applications that it stored may clash.
@@ -110,6 +112,7 @@ class state {
   server_map servers_;
   service_tables services_;
   token_map tokens_;
+  rollout_log rollouts_;
   std::shared_ptr<const disputed_names> disputed_;
 };
 

@@ -37,6 +37,7 @@ class state_editor {
 
   [[nodiscard]] service_tables& services() const noexcept { return state_.services_; }
   [[nodiscard]] token_map& tokens() const noexcept { return state_.tokens_; }
+  [[nodiscard]] rollout_log& rollouts() const noexcept { return state_.rollouts_; }
 
  private:
   void drop_from_type(const object& record);

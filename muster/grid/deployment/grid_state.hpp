@@ -78,7 +78,16 @@ struct grid_state {
   /// Likewise: the revocations that each has confirmed. Those that equal `revoked` share it. Null for a
   /// node that is too old to obey them, while there are any.
   catalog::named_map<std::shared_ptr<const trust::revocations>> stored_revocations;
-  std::shared_ptr<const trust::revocations> revoked;  ///< this replica's, when a node has last confirmed any
+  std::shared_ptr<const trust::revocations> revoked;      ///< this replica's, when a node has last confirmed any
+  catalog::named_map<node_protocol::usage_report> usage;  ///< by the names of nodes with a session
+
+  /// Null until the node has measured the server's present process.
+  [[nodiscard]] const node_protocol::server_usage* usage_of(const reported_server& server) const {
+    const auto* report = usage.get(server.node);
+    if (report == nullptr) return nullptr;
+    const auto found = report->servers.find(server.status.id);
+    return found != report->servers.end() && found->second.pid == server.status.pid ? &found->second : nullptr;
+  }
 
   [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
     const auto* found = owned_servers.find(server);

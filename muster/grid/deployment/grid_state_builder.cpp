@@ -89,6 +89,12 @@ void grid_state_builder::handle_load(const std::string& node, const node_protoco
   if (std::exchange(nodes_.at(node).load, new_load) != new_load) update_node(node);
 }
 
+void grid_state_builder::handle_usage(const std::string& node, node_protocol::usage_report usage) {
+  if (usage.servers.size() > shared_.settings.servers_max) return;
+  has_changed_ = true;
+  current_.usage.put(node, std::move(usage));
+}
+
 void grid_state_builder::handle_silence(const std::string& node, bool is_silent) {
   auto& entry = nodes_.at(node);
   entry.is_silent = is_silent;
@@ -104,6 +110,7 @@ void grid_state_builder::handle_silence(const std::string& node, bool is_silent)
 void grid_state_builder::handle_ended(const std::string& node) {
   const auto entry = nodes_.extract(node);
   current_.missing_changes.erase(node);
+  current_.usage.erase(node);
   current_.stored_revocations.erase(node);
   for (const auto& server : entry.mapped().servers) remove_server(server);
   update_node(node);

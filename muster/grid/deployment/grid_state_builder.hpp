@@ -25,6 +25,7 @@ class grid_state_builder {
   void handle_opened(const connecting_node& node);
   /// Fails with `limit_exceeded` if the node reports too many servers.
   [[nodiscard]] result<void> handle_report(const std::string& node, node_protocol::report report);
+  void handle_usage(const std::string& node, node_protocol::usage_report usage);
   void handle_load(const std::string& node, const node_protocol::load_averages& load);
   /// A node is *silent* while it does not answer pings.
   void handle_silence(const std::string& node, bool is_silent);

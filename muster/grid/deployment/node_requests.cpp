@@ -106,6 +106,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   // A node that is being reloaded forgets its requests. Those of clients, servers and updates are safe to repeat.
   if (const auto& command = entry.request.content; entry.is_sent && presence == node_presence::awaited) {
     entry.is_sent = !is_registration(command) && !is_step_of_update(command) &&
+                    !std::holds_alternative<node_protocol::check_start>(command) &&
                     !std::holds_alternative<node_protocol::activate_adapter>(command);
   }
   if (is_responsive && !entry.is_sent) {

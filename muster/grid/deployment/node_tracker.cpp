@@ -72,7 +72,7 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
   const bool is_own_change = stays_master_in_term(previous, shared_.replica);
   const auto style = is_own_change ? next_style_ : update_style{};
   auto changes = changes_between(previous.catalog, shared_.replica.catalog);
-  if (is_own_change) {
+  if (is_own_change && !style.keeps_data) {
     const auto settled = without_ended_rollouts(previous.catalog, shared_.replica.catalog);
     const bool ends_rollout = !settled.applications().is_same_as(previous.catalog.applications());
     assignments_.record_removals(ends_rollout ? changes_between(settled, shared_.replica.catalog) : changes);
@@ -138,6 +138,8 @@ void node_tracker::handle_message(node_protocol::link_id link, trust::peer origi
     grid_.handle_complaint(*node, complaint->text);
   } else if (auto* missing = std::get_if<node_protocol::missing_changes>(&message)) {
     grid_.handle_missing_changes(*node, std::move(*missing));
+  } else if (auto* usage = std::get_if<node_protocol::usage_report>(&message)) {
+    grid_.handle_usage(*node, std::move(*usage));
   } else if (auto* revocations = std::get_if<node_protocol::revocation_list>(&message)) {
     handle_revocations(*node, std::move(revocations->entries));
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {

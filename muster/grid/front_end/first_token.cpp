@@ -47,7 +47,7 @@ result<std::string> read_or_create_token(const std::string& file) {
 bool needs_first_token(const registry::published_state& state, const std::string& file) {
   const auto& stored = state.view.state;
   return !file.empty() && state.accepts_changes &&
-         (stored.tokens().empty() || (state.is_just_restored && !has_known_token(file, stored)));
+         (stored.tokens().empty() || (state.past.is_just_restored && !has_known_token(file, stored)));
 }
 
 void first_token::start() {

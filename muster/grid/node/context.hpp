@@ -35,6 +35,7 @@ struct context {
   std::vector<outgoing> answers{};
   std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
   duration wall_clock_offset{};
+  bool has_failing_disk{false};
   std::optional<instant> drained_at{};  ///< set while the node is drained: when its servers stop
   /// By the name of a service, its assigned programs without Ice that have listened on their ports, under any plan.
   std::map<std::string, std::set<std::string>> listeners{};

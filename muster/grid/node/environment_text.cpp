@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "muster/base/format.hpp"
 #include "muster/base/trim.hpp"
 
 namespace muster::grid_node {
@@ -66,15 +67,29 @@ std::string_view name_in(std::string_view key) {
   return key.find_first_of(blanks) == std::string_view::npos ? key : "";
 }
 
+/// Whether a shell would see a comment in the rest of this line, which follows the character `previous`.
+bool has_comment(char previous, std::string_view rest) {
+  const auto line = rest.substr(0, rest.find('\n'));
+  return (line.starts_with('#') && previous != '=') || line.find(" #") != line.npos || line.find("\t#") != line.npos;
+}
+
+std::string warning_about(const std::vector<std::ptrdiff_t>& lines) {
+  if (lines.empty()) return {};
+  return fmt::format("what follows # in line {} is part of the value; give a comment its own line, or quote the value",
+                     fmt::join(lines, ", "));
+}
+
 }  // namespace
 
-result<std::vector<std::string>> parse_environment_text(std::string_view text) {
+result<environment_text> parse_environment_text(std::string_view text) {
   if (text.find('\0') != std::string_view::npos) {
     return fail(errc::invalid_argument, "it contains NUL bytes, so it may be UTF-16: save it as UTF-8");
   }
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   const auto whole = with_line_feeds(text.substr(text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0));
+  constexpr std::size_t named_lines_max = 10;
   std::vector<std::string> out;
+  std::vector<std::ptrdiff_t> commented_lines;
   for (std::string_view rest = whole; !rest.empty();) {
     skip_blanks(rest);
     const auto line = rest.substr(0, rest.find('\n'));
@@ -90,12 +105,15 @@ result<std::vector<std::string>> parse_environment_text(std::string_view text) {
       return fail(errc::invalid_argument, "the value in line {} has no closing quote",
                   1 + std::count(whole.data(), line.data(), '\n'));
     }
+    if (commented_lines.size() < named_lines_max && has_comment(whole[whole.size() - rest.size() - 1], rest)) {
+      commented_lines.push_back(1 + std::count(whole.data(), rest.data(), '\n'));
+    }
     take_unquoted(rest, value);
     if (const auto name = name_in(line.substr(0, equals)); !name.empty()) {
       out.push_back(fmt::format("{}={}", name, value));
     }
   }
-  return out;
+  return environment_text{std::move(out), warning_about(commented_lines)};
 }
 
 }  // namespace muster::grid_node

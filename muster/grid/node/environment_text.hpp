@@ -8,9 +8,13 @@
 
 namespace muster::grid_node {
 
-/// Reads a file in the form of systemd's `EnvironmentFile=`, and returns `NAME=value` for each variable. It also takes
-/// a byte order mark, and `export` before a name. Fails with `invalid_argument`; the message quotes nothing of the
-/// text.
-[[nodiscard]] result<std::vector<std::string>> parse_environment_text(std::string_view text);
+struct environment_text {
+  std::vector<std::string> variables{};  ///< `NAME=value`
+  std::string warning{};                 ///< it names the lines in which a value seems to end with a comment
+};
+
+/// Reads a file in the form of systemd's `EnvironmentFile=`. It also takes a byte order mark, and `export` before a
+/// name. Fails with `invalid_argument`. No message quotes anything of the text.
+[[nodiscard]] result<environment_text> parse_environment_text(std::string_view text);
 
 }  // namespace muster::grid_node

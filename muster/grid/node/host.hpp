@@ -62,6 +62,12 @@ struct spawn_process {
   shared_plan plan;
 };
 
+/// Fails if the user, the program, its folder or its file of variables is unusable, or if the disk refuses writes.
+struct check_spawn {
+  shared_plan plan;
+  bool needs_room{false};  ///< the server's files will change, so a full disk counts too
+};
+
 enum class signal_scope : std::uint8_t {
   server,   ///< the server's process, if it has one; but SIGKILL goes to all
   helpers,  ///< the leftovers, except a start script that still runs and what it has started lately
@@ -88,7 +94,7 @@ struct host_action {
   std::string server;
   std::uint64_t ticket{0};
   std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration,
-               store_drained, store_grid, store_plans, store_revocations>
+               store_drained, store_grid, store_plans, store_revocations, check_spawn>
       content;
 };
 
@@ -104,8 +110,9 @@ struct action_done {
   std::string server{};
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::int32_t pid{0};  ///< the server's process after `spawn_process` and `note_registration`
-  start_facts start{};  ///< after `spawn_process`
+  std::int32_t pid{0};    ///< the server's process after `spawn_process` and `note_registration`
+  start_facts start{};    ///< after `spawn_process`
+  std::string warning{};  ///< likewise: what looks wrong in its file of variables
 };
 
 /// The host reports a process's end only after the `action_done` for its start.

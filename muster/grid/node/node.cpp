@@ -7,6 +7,14 @@
 namespace muster::grid_node {
 namespace {
 
+void set_drained(context& shared, const node_protocol::drain_node& command) {
+  auto& time = shared.drained_at;
+  time = std::min(time.value_or(instant_never), shared.now + command.delay);
+  if (!command.is_drained) time.reset();
+  shared.effects.is_drained = command.is_drained;
+  shared.effects.events.push_back(event{severity::info, command.is_drained ? "node_drained" : "node_resumed"});
+}
+
 /// The assigned servers and the stored plans.
 std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store& stored,
                                           const configuration& node_settings) {
@@ -98,17 +106,17 @@ void node::receive(link_id link, const node_protocol::ping& message) {
 }
 
 void node::receive(link_id link, const node_protocol::removal_notice& message) {
-  if (sessions_.may_remove(link)) announced_removals_ = {message.servers.begin(), message.servers.end()};
+  if (sessions_.may_remove(link)) announced_.removals = {message.servers.begin(), message.servers.end()};
 }
 
 void node::receive(link_id link, node_protocol::update_notice& message) {
-  if (sessions_.is_source(link)) announced_update_ = std::move(message);
+  if (sessions_.is_source(link)) announced_.update = std::move(message);
 }
 
 void node::receive(link_id link, node_protocol::server_notice& message) {
   if (!sessions_.is_source(link)) return;
   for (const auto& object : message.objects) shared_.effects.own_objects.push_back(object);
-  announced_servers_ = std::move(message);
+  announced_.servers = std::move(message);
 }
 
 void node::receive(link_id link, const node_protocol::revocation_list& message) {
@@ -121,9 +129,9 @@ void node::receive(link_id link, node_protocol::agent_data& message) {
 }
 
 void node::receive(link_id link, node_protocol::assignment& message) {
-  auto announced = std::exchange(announced_removals_, {});
-  const auto notice = sessions_.is_source(link) ? std::exchange(announced_update_, {}) : node_protocol::update_notice{};
-  const auto about = sessions_.is_source(link) ? std::exchange(announced_servers_, {}) : node_protocol::server_notice{};
+  auto announced = std::exchange(announced_.removals, {});
+  const auto notice = sessions_.is_source(link) ? std::exchange(announced_.update, {}) : node_protocol::update_notice{};
+  const auto about = sessions_.is_source(link) ? std::exchange(announced_.servers, {}) : node_protocol::server_notice{};
   const std::set<std::string> disabled{about.disabled.begin(), about.disabled.end()};
   const auto source = sessions_.accept(link, message);
   if (!source) return;
@@ -245,18 +253,24 @@ void node::execute(const node_protocol::drain_node& command, const caller& reque
   drains_.add(shared_.last_ticket, command, requester);
 }
 
-void node::set_drained(const node_protocol::drain_node& command) {
-  auto& time = shared_.drained_at;
-  time = std::min(time.value_or(instant_never), shared_.now + command.delay);
-  if (!command.is_drained) time.reset();
-  shared_.effects.is_drained = command.is_drained;
-  shared_.effects.events.push_back(event{severity::info, command.is_drained ? "node_drained" : "node_resumed"});
-  for (const auto& [id, record] : servers_) advance(id);
+void node::execute(const node_protocol::check_start& command, const caller& requester) {
+  const auto present = find_server(command.plan.id);
+  checks_.begin(command, present ? present->plan : nullptr, requester);
 }
 
 void node::handle_condition(node_protocol::daemon_condition condition, instant now) {
   shared_.now = now;
   condition_ = std::move(condition);
+  const bool has_failed = std::exchange(shared_.has_failing_disk, condition_.has_failing_disk());
+  if (!has_failed || shared_.has_failing_disk) return;
+  for (const auto& [id, record] : servers_) advance(id);
+}
+
+void node::handle_usage(const node_protocol::usage_report& usage, instant now) {
+  shared_.now = now;
+  for (const auto link : sessions_.open_links()) {
+    if (sessions_.version_of(link) >= node_protocol::version_with_usage) shared_.answers.push_back({link, usage});
+  }
 }
 
 void node::receive(link_id link, const node_protocol::request& message) {
@@ -282,14 +296,20 @@ void node::pass_to_server(const Input& input, instant now) {
 void node::handle_action_done(const action_done& done, instant now) {
   shared_.now = now;
   host_.note_done(now);
-  if (grid_.handle(done) || plans_.handle(done) || revocations_.handle(done)) return;
+  if (grid_.handle(done) || plans_.handle(done) || revocations_.handle(done) || checks_.handle(done)) return;
   const auto requester = drains_.finish(done);
   if (!requester) return pass_to_server(done, now);
-  if (const auto command = drains_.take_effective()) set_drained(*command);
+  if (const auto command = drains_.take_effective()) {
+    set_drained(shared_, *command);
+    for (const auto& [id, record] : servers_) advance(id);
+  }
   shared_.answer(*requester, done.failure ? fail(*done.failure) : result<void>{});
 }
 
-void node::handle_call_done(const call_done& done, instant now) { pass_to_server(done, now); }
+void node::handle_call_done(const call_done& done, instant now) {
+  if (!checks_.handle(done)) pass_to_server(done, now);
+}
+
 void node::handle_process_ended(const process_ended& ended, instant now) { pass_to_server(ended, now); }
 void node::handle_process_replaced(const process_replaced& replaced, instant now) { pass_to_server(replaced, now); }
 
@@ -416,9 +436,10 @@ void node::send_reports() {
     changes.runs_programs =
         version >= node_protocol::version_with_agents ? std::optional{shared_.settings.runs_programs} : std::nullopt;
     changes.has_warnings = version >= node_protocol::version_with_warnings;
+    changes.has_ends = version >= node_protocol::version_with_usage;
     if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
-      shared_.effects.messages.push_back(
-          {link, node_protocol::report{statuses(), changes.node, changes.runs_programs, changes.has_warnings}});
+      shared_.effects.messages.push_back({link, node_protocol::report{statuses(), changes.node, changes.runs_programs,
+                                                                      changes.has_warnings, changes.has_ends}});
     } else if (!changes.servers.empty() || has_new_condition) {
       shared_.effects.messages.push_back({link, changes});
     }

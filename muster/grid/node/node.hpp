@@ -14,6 +14,7 @@
 #include "muster/grid/node/replica_sessions.hpp"
 #include "muster/grid/node/revocation_store.hpp"
 #include "muster/grid/node/server.hpp"
+#include "muster/grid/node/start_checks.hpp"
 
 namespace muster::grid_node {
 
@@ -47,6 +48,8 @@ class node {
     shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
   }
   void handle_condition(node_protocol::daemon_condition condition, instant now);
+  /// Passes it on to the replicas.
+  void handle_usage(const node_protocol::usage_report& usage, instant now);
 
   void handle_action_done(const action_done& done, instant now);
   void handle_call_done(const call_done& done, instant now);
@@ -89,6 +92,13 @@ class node {
     std::optional<node_protocol::server_status> last_reported;
   };
 
+  /// What the notices have said about the next assignment, which clears it.
+  struct announcements {
+    std::set<std::string> removals;
+    node_protocol::update_notice update;
+    node_protocol::server_notice servers;
+  };
+
   struct unfinished_assignment {
     link_id link;
     node_protocol::applied answer;
@@ -117,7 +127,7 @@ class node {
   void execute(const node_protocol::ping_node& command, const caller& requester);
   void execute(const node_protocol::shut_down_node& command, const caller& requester);
   void execute(const node_protocol::drain_node& command, const caller& requester);
-  void set_drained(const node_protocol::drain_node& command);
+  void execute(const node_protocol::check_start& command, const caller& requester);
 
   template <typename Input>
   void pass_to_server(const Input& input, instant now);
@@ -138,17 +148,16 @@ class node {
   node_protocol::daemon_condition condition_;
   node_protocol::node_condition reported_condition_;
   drain_queue drains_;
+  start_checks checks_{shared_};
 
   std::map<std::string, entry> servers_;
   std::set<std::pair<instant, std::string>> deadlines_;
   std::set<std::string> dirty_servers_;  ///< the servers that may have changed since the last `poll_ready`
   std::vector<unfinished_assignment> assignments_;
   std::set<std::string> found_on_disk_;       ///< the servers found at startup; the first assignment clears this
-  std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`; any assignment clears this
   std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
-  node_protocol::update_notice announced_update_;   ///< any assignment clears this
-  node_protocol::server_notice announced_servers_;  ///< likewise
-  std::vector<link_id> reported_links_;             ///< the links on which the node has sent its first report
+  announcements announced_;
+  std::vector<link_id> reported_links_;  ///< the links on which the node has sent its first report
 
   bool has_applied_assignment_{false};
   instant reload_deadline_{instant_never};

@@ -45,20 +45,26 @@ server::server(const found_server& directory, context& shared)
 }
 
 void server::assign(shared_plan plan, bool is_live) {
+  held_plan_.reset();
   if (plan && desired_plan_ && *plan == *desired_plan_) return;
   const bool needs_new_process = !plan || !desired_plan_ || descriptor::needs_restart(*desired_plan_, *plan) ||
                                  (!is_live && !property_changes(*desired_plan_, *plan).empty());
+  const bool keeps_owner = plan && desired_plan_ && plan->allocation == desired_plan_->allocation;
+  if (needs_new_process && keeps_owner && shared_.has_failing_disk && is_active()) {
+    held_plan_ = std::move(plan);
+    return;
+  }
   desired_plan_ = std::move(plan);
   forget_failures();  // The server's new settings may have removed their cause.
   configure_check();
   if (needs_new_process) require_new_process();
   if (desired_plan_) return;
-  installed_plan_.reset();
-  install_failure_.clear();
+  installed_.plan.reset();
+  installed_.failure.clear();
 }
 
 void server::review(bool is_live) {
-  if (!install_failure_.empty()) installed_plan_.reset();
+  if (!installed_.failure.empty()) installed_.plan.reset();
   if (!run_ || !run_->started_plan) return;
   run_->delivery.repeats = !run_->delivery.unconfirmed.empty();
   const bool may_differ = run_->delivery.repeats || !property_changes(*run_->started_plan, *desired_plan_).empty();
@@ -79,6 +85,7 @@ void server::remove_data(std::string service) {
 // --- The next step ---
 
 void server::advance() {
+  if (held_plan_ && !(shared_.has_failing_disk && is_active())) assign(held_plan_);
   handle_deadlines();
   // Forget the endpoints of a process that the node did not start. Clients would use them and never trigger a start.
   if (starts_on_demand() && is_enabled()) foreign_adapters_.clear();
@@ -134,16 +141,16 @@ void server::take_next_step() {
   if (!data_to_erase_.empty()) {
     auto service = std::move(data_to_erase_.extract(data_to_erase_.begin()).value());
     effects_.log(severity::info, "server_data_erased").with("service", service);
-    installed_plan_.reset();
+    installed_.plan.reset();
     step_ = service.empty() ? step::erasing_all : step::erasing;
     step_ticket_ = effects_.send_to_host(erase_data{std::move(service)});
     return;
   }
   if (!desired_plan_ || shared_.is_stopping) return;
   // If the installation has failed, try it again after a while, and each time that the server is to start.
-  if (installed_plan_ != desired_plan_ || (!install_failure_.empty() && (wants_start() || !restart_at_))) {
-    installed_plan_ = mapped_plan_ = desired_plan_;
-    install_failure_.clear();
+  if (installed_.plan != desired_plan_ || (!installed_.failure.empty() && (wants_start() || !restart_at_))) {
+    installed_.plan = installed_.mapped_plan = desired_plan_;
+    installed_.failure.clear();
     if (!shared_.settings.maps_users) return install(desired_plan_->user);
     step_ = step::mapping;
     step_ticket_ = effects_.call_remote(map_user{desired_plan_->user});
@@ -155,19 +162,19 @@ void server::take_next_step() {
 }
 
 void server::install(const std::string& account) {
-  if (account != mapped_plan_->user) {
-    auto plan = std::make_shared<descriptor::server_plan>(*mapped_plan_);
+  if (account != installed_.mapped_plan->user) {
+    auto plan = std::make_shared<descriptor::server_plan>(*installed_.mapped_plan);
     plan->user = account;
-    mapped_plan_ = std::move(plan);
+    installed_.mapped_plan = std::move(plan);
   }
   step_ = step::installing;
-  step_ticket_ = effects_.send_to_host(install_server{mapped_plan_});
+  step_ticket_ = effects_.send_to_host(install_server{installed_.mapped_plan});
 }
 
 void server::fail_install(const error& cause) {
-  if (!desired_plan_ || installed_plan_ != desired_plan_) return;  // The plan has changed meanwhile.
-  install_failure_ = cause.message;
-  if (std::exchange(reported_install_failure_, cause.message) != cause.message || !run_) {
+  if (!desired_plan_ || installed_.plan != desired_plan_) return;  // The plan has changed meanwhile.
+  installed_.failure = cause.message;
+  if (std::exchange(installed_.reported_failure, cause.message) != cause.message || !run_) {
     effects_.log(severity::error, "server_not_installed").with("message", cause.message);
   }
   restart_at_ = shared_.now + restart_delay_max;  // the cause may pass, and the problem must then end
@@ -186,7 +193,7 @@ void server::spawn() {
   run_->start_time = shared_.now;
   run_->set_state(server_state::activating);
   step_ = step::spawning;
-  step_ticket_ = effects_.send_to_host(spawn_process{mapped_plan_});
+  step_ticket_ = effects_.send_to_host(spawn_process{installed_.mapped_plan});
 }
 
 void server::finish_spawn(const action_done& done) {
@@ -199,6 +206,8 @@ void server::finish_spawn(const action_done& done) {
   }
   run_->pid = done.pid;
   history_.last_start = done.start;
+  history_.start_warning = done.warning;
+  if (!done.warning.empty()) effects_.log(severity::warning, "server_variables_doubtful").with("message", done.warning);
   configure_check();
   effects_.log(severity::info, "server_started").with("pid", done.pid);
   run_->deadline = shared_.now + timeout_or_default(run_->running_plan->activation_timeout_s);
@@ -232,10 +241,10 @@ void server::fail_start(const error& cause) {
 }
 
 void server::record_failure(std::string cause) {
-  const bool has_account = step_ != step::mapping && install_failure_.empty();
-  const bool has_output =
-      run_->pid != 0 && mapped_plan_ && !descriptor::properties_of(*mapped_plan_)("Ice.StdErr").empty();
-  const read_error_output read{mapped_plan_, history_.last_start.error_offset};
+  const bool has_account = step_ != step::mapping && installed_.failure.empty();
+  const bool has_output = run_->pid != 0 && installed_.mapped_plan &&
+                          !descriptor::properties_of(*installed_.mapped_plan)("Ice.StdErr").empty();
+  const read_error_output read{installed_.mapped_plan, history_.last_start.error_offset};
   const auto output_ticket = has_account && has_output ? effects_.call_remote(read) : 0;
   health_.record_failure(*run_, std::move(cause), output_ticket, /*is_disabled=*/disabled_until_.has_value());
   proof_.note_failure();
@@ -280,7 +289,7 @@ void server::handle(const action_done& done) {
   // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` now, not when the erasure
   // is queued: an earlier command to disable the server may finish in between.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
-  if (finished_step == step::installing && !done.failure) reported_install_failure_.clear();
+  if (finished_step == step::installing && !done.failure) installed_.reported_failure.clear();
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);
   effects_.log(severity::error, finished_step != step::none ? "server_data_not_erased" : "server_not_signalled")
@@ -298,6 +307,7 @@ void server::handle(const call_done& done) {
   // A disabled server could not start again, so it keeps a process that fails its check.
   if (!health_.finish_check(*run_, done) || !is_enabled()) return;
   record_failure("it failed its check: " + run_->checks.failure);
+  history_.ends.add(shared_.wall_clock_ms(), "a stop, because it fails its check");
   run_->deactivation_timeout = health_.stop_timeout_of_failed(*run_);
   run_->is_outdated = is_start_requested_ = true;
 }
@@ -334,6 +344,8 @@ void server::handle(const process_ended& ended) {
   if (ended.has_failed) disable_after_failure();
   const bool is_failure = run_->running_plan && health_.judge_end(*run_, ended, must_stop());
   if (is_failure) record_failure("it ended with " + ended.cause);
+  const bool should_have_stayed = run_->running_plan && !must_stop() && has_mode(activation_mode::always);
+  if (is_failure || should_have_stayed) history_.ends.add(shared_.wall_clock_ms(), ended.cause);
   if (run_->uptime() >= (ended.has_exited_with_0 ? successful_uptime : stable_uptime)) restart_backoff_.reset();
   become_inactive();
 }
@@ -366,10 +378,12 @@ instant server::next_deadline() const noexcept {
 std::optional<result<void>> server::proof_verdict() const {
   if (!desired_plan_) return may_start();
   if (is_disabled_ || shared_.drained_at) return result<void>{};
+  if (held_plan_) return result<void>{fail(errc::unavailable, "{}", install_failure())};
   if (proof_.has_failed() || state() == server_state::activation_timed_out) return health_.failure_verdict();
   if (auto allowed = may_start(); !allowed) return allowed;
   if (!run_ && !is_start_requested_) {
-    return result<void>{fail(errc::unavailable, "{}", install_failure_.empty() ? "it has ended" : install_failure_)};
+    return result<void>{
+        fail(errc::unavailable, "{}", installed_.failure.empty() ? "it has ended" : installed_.failure)};
   }
   if (!is_active() || shared_.now < *run_->activation_time + server_start_period) return std::nullopt;
   return health_.check_verdict(*run_);
@@ -384,9 +398,13 @@ node_protocol::server_status server::status() const {
   }
   snapshot.condition = {.started_at_ms = history_.started_at_ms,
                         .starts = history_.starts,
-                        .install_failure = reported_install_failure_,
+                        .install_failure = held_plan_ ? install_failure() : installed_.reported_failure,
                         .is_withdrawn = proof_.is_withdrawn()};
   health_.describe(run_, snapshot);
+  if (run_ && !history_.start_warning.empty()) {
+    snapshot.warning.text.append(snapshot.warning.text.empty() ? "" : "; ").append(history_.start_warning);
+  }
+  snapshot.ends = history_.ends;
   snapshot.port.number = history_.last_start.port;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
@@ -397,11 +415,15 @@ node_protocol::server_status server::status() const {
   return snapshot;
 }
 
+std::string server::install_failure() const {
+  return held_plan_ ? "it keeps its previous descriptor until the node's disk works again" : installed_.failure;
+}
+
 bool server::is_settled() const noexcept {
   if (run_ && (run_->is_outdated || !run_->delivery.tickets.empty())) return false;
   if (state() == server_state::activating && run_->lacks_properties_of(desired_plan_)) return false;
   const bool changes_files = step_ != step::none && step_ != step::spawning;
-  return installed_plan_ == desired_plan_ && !changes_files && data_to_erase_.empty();
+  return installed_.plan == desired_plan_ && !changes_files && data_to_erase_.empty();
 }
 
 bool server::is_idle() const noexcept {

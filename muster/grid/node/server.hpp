@@ -30,6 +30,7 @@ class server {
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
   /// data stays. If only properties change and `is_live` is set, the process keeps running and gets the new values.
+  /// While the disk fails, an active process is not stopped for another plan, because it could not be replaced.
   void assign(shared_plan plan, bool is_live = false);
   /// Call it before `assign`, with the `hash_of_properties` of the plan as the replica has sent it. Returns false if
   /// they are the same as before, so that any difference comes from the node's own configuration.
@@ -75,7 +76,7 @@ class server {
   }
   /// The last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
   [[nodiscard]] bool is_settled() const noexcept;
-  [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
+  [[nodiscard]] std::string install_failure() const;
   /// Why the running process lacks changed properties; empty if it has them. A server without a process object cannot
   /// get any, which counts only if `is_strict` is set.
   [[nodiscard]] std::string delivery_failure(bool is_strict) const {
@@ -99,11 +100,21 @@ class server {
     std::optional<bool> new_is_enabled{};  ///< the value that a `store_enabled` action stores
   };
 
+  /// The last installation that has begun.
+  struct installation {
+    shared_plan plan;
+    shared_plan mapped_plan;  ///< with the user replaced by its system account
+    std::string failure;
+    std::string reported_failure;  ///< stays during the next attempt
+  };
+
   /// What is known about the server's processes after they have ended.
   struct run_history {
     start_facts last_start{};
     std::int64_t started_at_ms{0};
     std::uint32_t starts{0};
+    std::string start_warning{};
+    node_protocol::unplanned_ends ends{};
     duration deactivation_timeout{};
     std::set<std::string> adapters{};  ///< all that the last process has registered
     /// An adapter's registration may arrive after its process has ended. So until this time, an inactive server refuses
@@ -160,6 +171,7 @@ class server {
 
   // The desired state.
   shared_plan desired_plan_;
+  shared_plan held_plan_;  ///< it becomes the desired one when the disk works again, or the process has ended
   std::uint64_t assigned_properties_{0};
   std::set<std::string> data_to_erase_;    ///< service names; an empty name means the whole server
   bool is_disabled_{false};                ///< by an administrator
@@ -172,10 +184,7 @@ class server {
   // The files.
   step step_{step::none};
   std::uint64_t step_ticket_{0};
-  shared_plan installed_plan_;  ///< the plan of the last installation that has begun
-  shared_plan mapped_plan_;     ///< `installed_plan_`, with the user replaced by its system account
-  std::string install_failure_;
-  std::string reported_install_failure_;  ///< stays during the next attempt
+  installation installed_;
   bytes adoption_record_;
 
   // The processes.

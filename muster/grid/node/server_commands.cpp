@@ -81,8 +81,8 @@ void server::handle(const node_protocol::inspect& command, const caller& request
   const bool is_facet_call = std::holds_alternative<node_protocol::facet_call>(command.content);
   // The node reads a server's files with the rights of the server's system account. If user names are mapped to
   // accounts, no file may be read until the mapping and the installation have succeeded.
-  const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
-  if (!mapped_plan_ || (lacks_account && !is_facet_call)) {
+  const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !installed_.failure.empty());
+  if (!installed_.mapped_plan || (lacks_account && !is_facet_call)) {
     return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", effects_.id));
   }
   const auto process = run_ ? run_->registered.process : catalog::encoded_proxy{};
@@ -90,7 +90,8 @@ void server::handle(const node_protocol::inspect& command, const caller& request
     return shared_.answer(requester,
                           fail(errc::unavailable, "server '{}' has not registered a process object", effects_.id));
   }
-  shared_.effects.inspections.push_back({requester.link, requester.request, command.content, mapped_plan_, process});
+  shared_.effects.inspections.push_back(
+      {requester.link, requester.request, command.content, installed_.mapped_plan, process});
 }
 
 void server::handle(const node_protocol::enable_server& command, const caller& requester) {

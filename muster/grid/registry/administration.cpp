@@ -56,7 +56,15 @@ result<void> administration::may_change() const {
 
 void administration::propose(const requester& caller, catalog::change change, service::change_done answer) {
   auto description = is_traced(settings_.trace, change) ? catalog::describe(change) : std::string{};
-  auto log_and_answer = [&log = ports_.log, &audit = ports_.service.audit(), record = audit_record_of(caller, change),
+  auto entry = audit_record_of(caller, change);
+  if (const auto* undo = std::get_if<catalog::remove_rollout>(&change)) {
+    const auto state = ports_.service.current();
+    const auto* application = state->view.state.find_application(undo->application);
+    if (application != nullptr && application->rollout) {
+      entry.detail = problems::without_secrets(application->rollout->failure);
+    }
+  }
+  auto log_and_answer = [&log = ports_.log, &audit = ports_.service.audit(), record = std::move(entry),
                          description = std::move(description),
                          answer = std::move(answer)](const result<replication::serial>& outcome) mutable {
     if (outcome && !description.empty()) {

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +14,7 @@
 #include "muster/grid/registry/admin_result.hpp"
 #include "muster/grid/registry/change_queue.hpp"
 #include "muster/grid/registry/requester.hpp"
+#include "muster/grid/registry/rollout_requests.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/registry/update_policy.hpp"
 
@@ -34,9 +34,6 @@ struct process_name {
 
 /// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
-
-class rolling_update;
-enum class rollout_goal : std::uint8_t { complete, complete_without_down_nodes, undo };
 
 /// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
 /// through. Create one instance for each `registry::service`, in a `shared_ptr`.
@@ -99,8 +96,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
-  /// Drives an interrupted rollout on, or joins one that is running. Answers when it has ended.
-  void continue_rollout(const requester& caller, const std::string& name, rollout_goal goal, done answer);
+  [[nodiscard]] rollout_requests& rollouts() noexcept { return rollouts_; }
 
   /// On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
@@ -122,9 +118,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void start_server(const requester& caller, const std::string& id, done answer) const;
   /// Answers when the process has ended.
   void stop_server(const requester& caller, const std::string& id, done answer) const;
-  /// Withdraws the server from its groups, stops it `delay` later, and starts it. Answers when it is active and passes
-  /// its check. Leaves a disabled server as it is.
-  void restart_server(const requester& caller, const std::string& id, duration delay, done answer) const;
+  /// Takes one step of a rolling restart, for a caller that drives the restart itself. Refuses a disabled server.
+  void restart_server(const requester& caller, const std::string& id, const update_policy& policy,
+                      const done& answer) const;
   /// `signal` is a name or a number.
   void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
   void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
@@ -165,6 +161,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
  private:
   friend class rolling_update;
+  friend class rollout_keeper;
+  friend class rollout_requests;
 
   struct application_request {
     requester caller;
@@ -203,9 +201,9 @@ class administration : public std::enable_shared_from_this<administration> {
 
   const config::registry_settings& settings_;
   const ports ports_;
-  change_queue queue_;                                               ///< belongs to the strand
-  change_queue token_removals_;                                      ///< likewise
-  std::map<std::uint64_t, std::weak_ptr<rolling_update>> rollouts_;  ///< likewise; by the row key of the application
+  change_queue queue_;           ///< belongs to the strand
+  change_queue token_removals_;  ///< likewise
+  rollout_requests rollouts_{*this};
 };
 
 }  // namespace muster::registry

@@ -6,7 +6,6 @@
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/restart_check.hpp"
-#include "muster/grid/registry/rolling_update.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 
 // Requests about applications, and the update lock, which lets one session keep others from changing applications.
@@ -129,19 +128,7 @@ void administration::sync_application(const requester& caller, IceGrid::Applicat
   if (!policy.rolling_delay) {
     return change_application(caller, change.descriptor->name, change, policy, std::move(answer));
   }
-  if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  ports_.service.sessions().strand().post(
-      [self = shared_from_this(), caller, change, policy, answer = std::move(answer)] {
-        rolling_update::begin(*self, caller, change.descriptor, policy, answer);
-      });
-}
-
-void administration::continue_rollout(const requester& caller, const std::string& name, rollout_goal goal,
-                                      done answer) {
-  if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
-  ports_.service.sessions().strand().post([self = shared_from_this(), caller, name, goal, answer = std::move(answer)] {
-    rolling_update::resume(*self, caller, name, goal, answer);
-  });
+  rollouts_.update(caller, change.descriptor, policy, std::move(answer));
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
@@ -227,7 +214,8 @@ void administration::begin_change(const application_request& request) {
   if (has_style) {
     ports_.service.nodes().set_update_style({.application = request.application,
                                              .is_live = request.policy.restarts != restarts::allowed,
-                                             .is_reviewed = request.policy.is_reviewed});
+                                             .is_reviewed = request.policy.is_reviewed,
+                                             .keeps_data = request.policy.keeps_data});
   }
   auto on_decided = [self = shared_from_this(), name = request.application, policy = request.policy, has_style,
                      answer = request.answer](const result<replication::serial>& outcome) {

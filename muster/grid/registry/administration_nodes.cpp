@@ -165,21 +165,24 @@ void administration::stop_server(const requester& caller, const std::string& id,
                  with_audit({caller, "stop_server", id}, std::move(answer)));
 }
 
-void administration::restart_server(const requester& caller, const std::string& id, duration delay, done answer) const {
+void administration::restart_server(const requester& caller, const std::string& id, const update_policy& policy,
+                                    const done& answer) const {
   const auto state = ports_.service.current();
   if (const auto* server = state->nodes.servers.find(id); server != nullptr && !server->status.is_enabled) {
     return answer(refuse({errc::unavailable, "the server is disabled, so it could not start again"}));
   }
   const auto self = shared_from_this();
-  const auto check = [self, id, answer](const admin_result<void>& started) {
-    started ? prove(self->ports_.service, id, /*stable_time=*/{}, answer) : answer(started);
+  const auto unless_failed = [answer](const std::function<void()>& next) -> done {
+    return [answer, next](const admin_result<void>& outcome) { outcome ? next() : answer(outcome); };
   };
+  const auto check = unless_failed([=] { prove(self->ports_.service, id, policy.stable_time, answer); });
   // A client may start the server between the two steps.
-  const auto start = [self, caller, id, check, answer = std::move(answer)](const admin_result<void>& stopped) {
-    stopped ? self->start_server(caller, id, accepting_conflict(check)) : answer(stopped);
-  };
-  withdraw(ports_.service, id, delay,
-           [self, caller, id, start] { self->stop_server(caller, id, accepting_conflict(start)); });
+  const auto start = unless_failed([=] { self->start_server(caller, id, accepting_conflict(check)); });
+  const auto stop = [=] { self->stop_server(caller, id, accepting_conflict(start)); };
+  const auto* deployed = state->view.state.find_server(id);
+  if (deployed == nullptr) return stop();  // which says so
+  check_next_start(ports_.service, deployed->entry,
+                   unless_failed([=] { withdraw(self->ports_.service, id, policy.rolling_delay.value(), stop); }));
 }
 
 void administration::signal_server(const requester& caller, const std::string& id, const std::string& signal,

@@ -1,4 +1,5 @@
 #include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/services/problems/findings.hpp"
 
 #include <variant>
 
@@ -52,6 +53,14 @@ struct change_recorder {
     return {.action = "roll_application",
             .subject = change.rollout->target->name,
             .detail = progress_text(*change.rollout)};
+  }
+  audit_record operator()(const catalog::record_rollout& change) const {
+    const auto& record = *change.record;
+    auto detail = fmt::format("{}; {}", to_string(record.stage), progress_text(record));
+    if (!record.failure.empty()) detail.append("; ").append(problems::without_secrets(record.failure));
+    return {.action = record.is_restart() ? "roll_restart" : "roll_application",
+            .subject = fmt::to_string(fmt::join(record.applications, ",")),
+            .detail = std::move(detail)};
   }
   audit_record operator()(const catalog::remove_rollout& change) const {
     return {.action = "undo_rollout", .subject = change.application};

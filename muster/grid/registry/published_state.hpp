@@ -18,6 +18,14 @@
 
 namespace muster::registry {
 
+/// What has happened to a replica's database, besides its changes.
+struct database_past {
+  /// The number of the last term that was begun by force or on a copy, and so may lack acknowledged changes.
+  std::uint64_t last_forced_term{0};
+  bool is_lost{false};           ///< see `replication::durable_meta::lost`
+  bool is_just_restored{false};  ///< see `replica::is_just_restored`
+};
+
 /// The replicas that serve clients now. This replica is listed even if it does not serve yet. The master comes first if
 /// there is one.
 struct replica_list {
@@ -61,8 +69,7 @@ struct published_state {
   replication::phase phase{replication::phase::asking};
   replication::term term;
   replication::serial serial;
-  bool has_lost_database{false};  ///< see `replication::durable_meta::lost`
-  bool is_just_restored{false};   ///< see `replica::is_just_restored`
+  database_past past;
   /// A message for the operator: what is wrong and what to do. Empty while all is well.
   std::string trouble;
   problems::problem_map problems;

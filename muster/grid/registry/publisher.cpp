@@ -85,9 +85,14 @@ void publisher::republish() {
   state->last_master_name = last_master_name_;
   state->phase = replica.current_phase();
   state->term = replica.history().terms.current();
+  for (const auto& [term, first] : replica.history().terms.steps()) {
+    if (term.is_begun_by_copy() || term.origin() == replication::term_origin::decision) {
+      state->past.last_forced_term = term.number;
+    }
+  }
   state->serial = replica.history().last;
-  state->has_lost_database = replica.has_lost_database();
-  state->is_just_restored = replica.is_just_restored();
+  state->past.is_lost = replica.has_lost_database();
+  state->past.is_just_restored = replica.is_just_restored();
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
   // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.

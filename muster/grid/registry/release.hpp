@@ -8,6 +8,7 @@ namespace muster::registry {
 
 inline constexpr std::string_view release_with_revocations = "0.5";
 inline constexpr std::string_view release_with_versions = "0.5";
+inline constexpr std::string_view release_with_rollout_log = "0.6";
 inline constexpr std::string_view release_with_environment_files = "0.5";
 
 /// Whether the version that a process has announced is the release `needed`, such as "0.3", or a later one. Release

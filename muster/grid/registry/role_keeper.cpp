@@ -59,7 +59,8 @@ void role_keeper::promote(const std::string& name, bool force, change_done answe
 
 void role_keeper::promote_here(const std::string& name, bool force, const change_done& answer) {
   if (const auto checked = ports_.publisher.check_all_run("0.2"); !checked) return answer(fail(checked.error()));
-  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.own_endpoints().driven_rollouts.empty()) {
+  if (ports_.publisher.current()->accepts_changes && !ports_.publisher.own_endpoints().driven_rollouts.empty() &&
+      !ports_.publisher.check_all_run(std::string{release_with_rollout_log})) {
     return answer(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
   }
   if (!force && would_replace_master(name)) {

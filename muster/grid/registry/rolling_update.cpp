@@ -2,55 +2,28 @@
 
 #include <algorithm>
 
-#include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/registry/rollout_keeper.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 
 namespace muster::registry {
 namespace {
 
-constexpr std::size_t driven_rollouts_max = 64;
-constexpr std::size_t announced_user_bytes_max = 256;
+/// The machine of the former master may only be restarting.
+constexpr duration node_return_time = std::chrono::seconds{15};
+/// How long a rollout waits for machines without which it would empty a service.
+constexpr duration node_return_time_max = std::chrono::minutes{5};
+/// A node reports a failing disk within this time.
+constexpr duration disk_report_time = node_protocol::disk_patience + std::chrono::seconds{6};
+constexpr duration endless = std::chrono::years{1};
+constexpr std::size_t failures_per_step_max = 4;
 
-/// Takes out the steps of nodes that are down, if that is allowed. Those servers get the target when the rollout ends.
-result<void> check_nodes(const published_state& state, catalog::rollout& wanted, bool allows_down_nodes) {
-  for (const auto& server : descriptor::expand_application(*wanted.target).servers) {
-    if (!is_down(state, server.node)) continue;
-    const auto step = std::ranges::find(wanted.steps, server.id, &catalog::rollout::step::server);
-    if (step == wanted.steps.end()) continue;
-    if (!allows_down_nodes) {
-      return fail(
-          errc::conflict,
-          "this update cannot roll, because node '{}' of server '{}' is down; with --allow-down it goes on, and "
-          "that node gets it when it returns",
-          server.node, server.id);
-    }
-    if (std::cmp_less(step - wanted.steps.begin(), wanted.switched)) --wanted.switched;
-    wanted.steps.erase(step);
-  }
-  return {};
-}
-
-/// Refuses what a plain sync would refuse. Servers that serve come last, so that their groups get help first.
-result<void> plan_steps(const published_state& state, catalog::rollout& wanted, bool allows_down_nodes) {
-  auto after = state.view.state;
-  std::vector<catalog::row> rows;
-  const catalog::sync_application sync{/*edit=*/{}, wanted.target};
-  if (auto applied = catalog::apply(after, sync, state.serial.value() + 1, rows); !applied) return applied;
-  const auto& old_contents = *state.view.state.find_application(wanted.target->name)->owned;
-  const auto& new_contents = *after.find_application(wanted.target->name)->owned;
-  if (auto checked = catalog::check_can_roll(old_contents, new_contents); !checked) return checked;
-
-  const auto difference = descriptor::difference_of(old_contents, new_contents);
-  for (const auto* ids : {&difference.added, &difference.restarted, &difference.changed}) {
-    for (const auto& id : *ids) {
-      wanted.steps.push_back({id, runs_or_fails(state, id)});
-    }
-  }
-  std::stable_partition(wanted.steps.begin(), wanted.steps.end(), [&](const auto& step) {
-    return !step.was_running || !problems::examine_server(*state.nodes.servers.find(step.server)).empty();
-  });
-  return check_nodes(state, wanted, allows_down_nodes);
+/// Whether a change was refused because of the master's state, and not because of its content.
+bool may_pass(errc code) {
+  using enum errc;
+  return std::ranges::count(
+             std::array{not_master, unavailable, outcome_unknown, timed_out, limit_exceeded, storage_full, io_error},
+             code) != 0;
 }
 
 /// Such a server gets its descriptor when its node returns.
@@ -59,247 +32,365 @@ bool is_on_down_node(const published_state& state, const std::string& server) {
   return deployed != nullptr && is_down(state, deployed->entry.node);
 }
 
-/// For a refusal that rests on the published state; see `service::barrier`.
-void refuse_after_barrier(service& replica, error cause, const administration::done& answer) {
-  replica.barrier([cause = std::move(cause), answer](const result<replication::serial>& proof) {
-    answer(registry::refuse(proof ? cause : proof.error()));
-  });
+bool is_on_awaited_node(const published_state& state, const std::string& server) {
+  const auto* deployed = state.view.state.find_server(server);
+  return deployed != nullptr && state.nodes.is_awaited(deployed->entry.node);
+}
+
+std::int32_t reported_pid(const published_state& state, const std::string& server) {
+  const auto* reported = state.nodes.servers.find(server);
+  return reported != nullptr ? reported->status.pid : 0;
 }
 
 }  // namespace
 
-rolling_update::rolling_update(administration& owner, requester caller, const catalog::application& application,
-                               catalog::rollout progress)
+rolling_update::rolling_update(administration& owner, requester caller, rollout_plan plan)
     : owner_{owner.shared_from_this()},
       replica_{owner.ports_.service},
-      begun_by_{caller.user.substr(0, announced_user_bytes_max)},
       caller_{std::move(caller)},
-      row_key_{application.row_key},
-      revision_{application.info->revision},
-      progress_{std::move(progress)} {}
-
-void rolling_update::begin(administration& owner, const requester& caller,
-                           std::shared_ptr<const IceGrid::ApplicationDescriptor> target, const update_policy& policy,
-                           const done& answer) {
-  catalog::rollout wanted{
-      .target = std::move(target), .delay = policy.rolling_delay.value(), .stable_time = policy.stable_time};
-  const auto state = owner.ports_.service.current();
-  const auto& name = wanted.target->name;
-  const auto* application = state->view.state.find_application(name);
-  if (application != nullptr && (application->rollout || owner.rollouts_.contains(application->row_key))) {
-    return refuse_after_barrier(
-        owner.ports_.service,
-        {errc::conflict,
-         fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)},
-        answer);
-  }
-  if (owner.rollouts_.size() >= driven_rollouts_max) {
-    return answer(refuse({errc::limit_exceeded, fmt::format("{} rollouts are running already", driven_rollouts_max)}));
-  }
-  auto planned = policy.check_tag(name, application);
-  if (planned) planned = plan_steps(*state, wanted, policy.allows_down_nodes);
-  if (!planned) return refuse_after_barrier(owner.ports_.service, planned.error(), answer);
-  // A sync that changes no server still tells whether they serve.
-  const update_policy only_waits{.waits = true, .allows_down_nodes = policy.allows_down_nodes};
-  auto verdict = wanted.steps.empty() ? owner.with_wait(name, only_waits, answer) : answer;
-  const auto update = std::make_shared<rolling_update>(owner, caller, *application, std::move(wanted));
-  update->add_waiter(rollout_goal::complete, verdict);
-  update->announce(/*is_driven=*/true);
-  update->store_progress([update](const auto&) { update->advance(); });
+      plan_{std::move(plan)} {
+  const auto state = replica_.current();
+  if (const auto* application = plan_.application_in(*state)) row_key_ = application->row_key;
 }
 
-void rolling_update::resume(administration& owner, const requester& caller, const std::string& name, rollout_goal goal,
-                            const done& answer) {
-  const auto state = owner.ports_.service.current();
-  const auto* application = state->view.state.find_application(name);
-  if (application == nullptr || !application->rollout) {
-    return refuse_after_barrier(
-        owner.ports_.service,
-        {errc::not_found, fmt::format("there is no unfinished rollout of an application '{}'", name)}, answer);
+rolling_update::done rolling_update::enter(phase next, done then) {
+  phase_ = next;
+  return [self = shared_from_this(), number = ++transitions_, then = std::move(then)](const auto& outcome) {
+    self->strand_.post([=] {
+      if (self->transitions_ == number) then(outcome);
+    });
+  };
+}
+
+void rolling_update::await(phase next, const std::function<bool(const published_state&)>& holds, duration patience,
+                           const next_action& then) {
+  const auto end_phase =
+      enter(next, [this, then](const auto& waited) { waited ? then() : leave(waited.error().cause); });
+  if (holds(*replica_.current())) return end_phase({});
+  replica_.nodes().waiters().add(
+      [this, holds, number = transitions_] { return transitions_ != number || holds(*replica_.current()); },
+      strand_.now() + patience,
+      [end_phase](const result<void>& waited) { end_phase(waited ? admin_result<void>{} : refuse(waited.error())); });
+}
+
+// --- Inputs ---
+
+void rolling_update::begin() {
+  store(phase::preparing, plan_.as_change(), [this](const auto&) { advance(); });
+}
+
+void rolling_update::join(const requester& caller, rollout_goal goal, const done& answer) {
+  waiters_.emplace_back(goal, answer);
+  if (goal == rollout_goal::complete_without_down_nodes) record_.allows_down_nodes = true;
+  if (goal != rollout_goal::undo) return;
+  caller_ = caller;
+  record_.is_undo_asked = true;
+  if (!record_.failure.empty()) return;
+  record_.failure = fmt::format("'{}' has asked for that", caller.user);
+  // The server may take minutes to fail.
+  if (phase_ == phase::proving || phase_ == phase::observing) advance();
+}
+
+void rolling_update::handle_state(const published_state& state) {
+  if (is_ending()) return;
+  if (state.term != term_ || state.role != replication::role::master) {
+    leave({errc::not_master, "the master has changed meanwhile"});
+  } else if (!record_.is_restart() && application_in(state) == nullptr) {
+    leave({errc::conflict, "another change of the application has ended the rollout"});
   }
-  auto stored = *application->rollout;
-  if (goal != rollout_goal::undo) {
-    const auto checked = check_nodes(*state, stored, goal == rollout_goal::complete_without_down_nodes);
-    if (!checked) return answer(refuse(checked.error()));
-  }
-  auto update = owner.rollouts_[application->row_key].lock();
-  const bool is_driven = update != nullptr;
-  if (!is_driven) update = std::make_shared<rolling_update>(owner, caller, *application, stored);
-  if (goal == rollout_goal::undo) update->caller_ = caller;
-  update->add_waiter(goal, answer);
-  if (is_driven) return update->cancel_proof();
-  update->announce(/*is_driven=*/true);
-  for (std::size_t i = 0; i < stored.switched; ++i) {
-    const auto* reported = state->nodes.servers.find(stored.steps[i].server);
+}
+
+// --- A rollout that was left unfinished ---
+
+void rolling_update::go_on() {
+  // A machine that has just died with the former master still counts as up until it is asked.
+  const auto ping = [owner = owner_, &strand = strand_](const std::string& node, const done& then) {
+    owner->ping_node(node, [&strand, then](const auto&) { strand.post([then] { then({}); }); });
+  };
+  for_all_servers(plan_.nodes(*replica_.current()), ping,
+                  enter(phase::awaits_nodes, [this](const auto&) { await_nodes(); }), strand_);
+}
+
+void rolling_update::await_nodes() {
+  // An operator who waits for the rollout has decided that it is to go on.
+  const auto is_doubtful = [this](const auto& state) { return waiters_.empty() && plan_.may_lack_steps(state); };
+  const auto are_back = [this](const published_state& state) {
+    return !waiters_.empty() ||
+           std::ranges::none_of(plan_.nodes(state), [&](const auto& node) { return is_down(state, node); });
+  };
+  const auto decide = [=, this] {
+    const auto state = replica_.current();
+    if (is_doubtful(*state)) return interrupt({errc::conflict, "this master may lack some of its steps"});
+    if (!plan_.is_safe_to_go_on(*state)) return interrupt({errc::conflict, "too few of its servers have returned"});
+    if (record_.failure.empty()) (void)plan_.leave_out_down_nodes(*state, /*is_allowed=*/true);
+    record_.term = term_.number;
+    // The review ends when each node has carried out the stored steps. A proof before that would see the old process.
+    store(phase::preparing, plan_.as_change(), [this](const auto&) { repeat_open_step(); },
+          {.restarts = restarts::avoided, .is_reviewed = true});
+  };
+  await(phase::awaits_nodes, are_back, node_return_time, [=, this] {
+    const auto is_decided = [=, this](const auto& state) {
+      return is_doubtful(state) || plan_.is_safe_to_go_on(state);
+    };
+    await(phase::awaits_nodes, is_decided, node_return_time_max, decide);
+  });
+}
+
+void rolling_update::repeat_open_step() {
+  const auto state = replica_.current();
+  for (std::size_t i = 0; i + 1 < record_.switched; ++i) {
+    const auto* reported = state->nodes.servers.find(record_.steps[i].server);
     if (reported == nullptr) continue;
     const auto& condition = reported->status.condition;
-    update->proven_[reported->status.id] =
+    proven_[reported->status.id] =
         condition.fault == node_protocol::server_fault::none ? condition.last_failure.time_ms : 0;
   }
-  // The server of the last stored step may not be proven yet.
-  if (!stored.failure.empty() && stored.switched < stored.steps.size()) return update->prove_step(stored.switched, {});
-  if (stored.switched != 0 && update->progress_.failure.empty()) return update->prove_step(stored.switched - 1, {});
-  update->advance();
-}
-
-void rolling_update::announce(bool is_driven) {
-  auto& rollouts = owner_->rollouts_;
-  rollouts.erase(row_key_);
-  if (is_driven) rollouts.emplace(row_key_, weak_from_this());
-  std::vector<std::uint64_t> keys;
-  std::vector<std::string> users;
-  for (const auto& [key, driver] : rollouts) {
-    const auto update = driver.lock();
-    if (!update) continue;
-    keys.push_back(key);
-    users.push_back(update->begun_by_);
-  }
-  replica_.set_driven_rollouts(std::move(keys), std::move(users));
-}
-
-void rolling_update::add_waiter(rollout_goal goal, const done& answer) {
-  waiters_.emplace_back(goal, answer);
-  if (goal == rollout_goal::undo && progress_.failure.empty()) {
-    progress_.failure = fmt::format("'{}' has asked for that", caller_.user);
-  }
+  const bool goes_back = !record_.failure.empty() && !record_.is_restart();
+  if (record_.switched == (goes_back ? record_.steps.size() : 0)) return advance();
+  open_step(goes_back ? record_.switched : record_.switched - 1, goes_back ? direction::back : direction::forward);
+  if (!record_.is_restart()) return prove_server();
+  await_turn([this] {
+    const bool is_old = reported_pid(*replica_.current(), server()) == record_.steps[index_].stopped_pid;
+    is_old && !has_turned() && !plan_.may_leave_out(*replica_.current(), index_) ? restart_server() : prove_server();
+  });
 }
 
 // --- The steps ---
 
 void rolling_update::advance() {
-  find_late_failure();
-  if (std::exchange(awaits_last_lines_, false)) {
-    return add_last_lines(replica_, culprit_, progress_.failure, [self = shared_from_this()](const std::string& whole) {
-      self->progress_.failure = whole;
-      self->advance();
-    });
-  }
-  const std::size_t switched = progress_.switched;
-  if (progress_.failure.empty()) {
-    return switched < progress_.steps.size() ? switch_server(switched, switched + 1) : complete();
-  }
-  if (switched != 0) return switch_server(switched - 1, switched - 1);
-  store(catalog::remove_rollout{progress_.target->name}, [self = shared_from_this()](const auto&) {
-    const std::string restored = "the previous descriptor is restored";
-    const auto rest = self->unrestored_.empty() ? "" : "; but with it, " + self->unrestored_;
-    self->finish(refuse({errc::conflict, restored + ", because " + self->progress_.failure + rest}),
-                 rest.empty() ? admin_result<void>{} : refuse({errc::conflict, restored + rest}));
+  look_for_late_failure([this] {
+    const bool goes_forward = record_.failure.empty();
+    const bool has_step = record_.switched != (goes_forward ? record_.steps.size() : 0);
+    if (record_.is_restart() && !(goes_forward && has_step)) return end_restart();
+    if (!has_step) return goes_forward ? complete_update() : end_undone_update();
+    open_step(goes_forward ? record_.switched : record_.switched - 1,
+              goes_forward ? direction::forward : direction::back);
+    await_turn([this] { check_server(); });
   });
 }
 
-void rolling_update::switch_server(std::size_t index, std::size_t switched) {
-  const auto store_and_prove = [self = shared_from_this(), index, switched] {
-    self->find_late_failure();
-    // After a failure during the delay the server stays as it is, and the proof ends its withdrawal.
-    if (switched > index && !self->progress_.failure.empty()) return self->prove_step(index, {});
-    self->progress_.switched = switched;
-    self->store_progress([self, index](const auto& installed) { self->prove_step(index, installed); });
-  };
-  if (!must_prove(index)) return store_and_prove();
-  const auto& server = progress_.steps[index].server;
-  withdraw(replica_, server, server == culprit_ ? duration{} : progress_.delay, store_and_prove);
-}
-
-void rolling_update::prove_step(std::size_t index, const admin_result<void>& installed) {
-  const auto is_decided = std::make_shared<bool>(false);
-  if (index < progress_.switched) forward_proof_ = is_decided;
-  const auto conclude = [self = shared_from_this(), this, index, is_decided](const admin_result<void>& verdict) {
-    if (std::exchange(*is_decided, true)) return;
-    const auto& server = progress_.steps[index].server;
-    const auto state = replica_.current();
-    if (const auto* reported = state->nodes.servers.find(server); verdict && reported != nullptr) {
-      proven_[server] = reported->status.condition.last_failure.time_ms;
-    } else if (!verdict && index < progress_.switched) {
-      culprit_ = server;
-      progress_.failure = verdict.error().cause.message;
-    } else if (!verdict && !is_on_down_node(*state, server)) {
-      // The previous descriptor fails too. Going on would stop members that still serve, so an operator must ask.
-      const bool is_asked =
-          std::ranges::any_of(waiters_, [](const auto& waiter) { return waiter.first == rollout_goal::undo; });
-      if (progress_.switched != 0 && !is_asked) return give_up(verdict.error().cause);
-      unrestored_ = verdict.error().cause.message;
-    }
-    advance();
-  };
-  if (!installed || !must_prove(index)) return conclude(installed);
-  const bool goes_forward = index < progress_.switched;
-  prove(replica_, progress_.steps[index].server, goes_forward ? progress_.stable_time : duration{}, conclude);
-  cancel_proof();
-}
-
-void rolling_update::cancel_proof() {
-  if (!progress_.failure.empty() && forward_proof_ && !std::exchange(*forward_proof_, true)) advance();
-}
-
-void rolling_update::find_late_failure() {
+void rolling_update::open_step(std::size_t index, direction way) {
+  index_ = index;
+  direction_ = way;
   const auto state = replica_.current();
-  for (const auto& [server, failure_time_ms] : proven_) {
-    if (!progress_.failure.empty()) return;
-    progress_.failure = failure_since(*state, server, failure_time_ms);
-    if (progress_.failure.empty()) continue;
-    culprit_ = server;
-    awaits_last_lines_ = true;
-    // It goes back first, while the others still serve.
-    std::swap(*std::ranges::find(progress_.steps, server, &catalog::rollout::step::server),
-              progress_.steps.at(progress_.switched - 1));
+  const auto* entry = plan_.entry_after(*state, server());
+  application_ = entry != nullptr ? entry->application : "";
+}
+
+void rolling_update::await_turn(const next_action& then) {
+  const auto may_go_on = [this](const published_state& state) {
+    return has_turned() ||
+           (owner_->rollouts().keeper().may_stop_server(*this, application_) && !is_on_awaited_node(state, server()));
+  };
+  await(phase::awaits_turn, may_go_on, endless, then);
+}
+
+void rolling_update::check_server() {
+  if (has_turned()) return advance();
+  const auto state = replica_.current();
+  const auto ask_node = [this](const descriptor::server_entry& next) {
+    check_next_start(replica_, next, enter(phase::checking, [this](const auto& checked) {
+                       checked ? withdraw_server() : handle_failed_check(checked.error().cause);
+                     }));
+  };
+  if (direction_ == direction::forward) {
+    if (!plan_.may_leave_out(*state, index_)) return ask_node(*plan_.entry_after(*state, server()));
+    plan_.leave_out(index_);
+    return advance();
   }
+  const auto* application = application_in(*state);
+  if (application == nullptr || record_.is_undo_asked) return withdraw_server();
+  const auto previous = descriptor::expand_application(application->info->descriptor).servers;
+  const auto found = std::ranges::find(previous, server(), &descriptor::server_entry::id);
+  found != previous.end() ? ask_node(*found) : withdraw_server();
 }
 
-void rolling_update::complete() {
-  const auto state = replica_.current();
-  std::vector<std::string> removed;
-  if (const auto* application = application_in(*state)) {
-    removed = descriptor::difference_of(*application->owned, descriptor::expand_application(*progress_.target)).removed;
+void rolling_update::handle_failed_check(const error& cause) {
+  const bool may_be_disk = direction_ == direction::forward && record_.allows_down_nodes &&
+                           (cause.code == errc::io_error || cause.code == errc::outcome_unknown);
+  const auto is_excused = [=, this](const auto& state) { return may_be_disk && plan_.may_leave_out(state, index_); };
+  await(phase::checking, is_excused, may_be_disk ? disk_report_time : duration{}, [=, this] {
+    if (!is_excused(*replica_.current())) note_failure(index_, cause.message);
+    direction_ == direction::forward ? advance() : interrupt({errc::conflict, cause.message});
+  });
+}
+
+void rolling_update::withdraw_server() {
+  if (has_turned()) return advance();
+  if (!must_prove()) return switch_server();
+  const auto withdrawn =
+      enter(phase::withdrawing, [this](const auto&) { look_for_late_failure([this] { switch_server(); }); });
+  const bool has_failed = !record_.steps[index_].failures.empty();
+  withdraw(replica_, server(), has_failed ? duration{} : record_.delay, [withdrawn] { withdrawn({}); });
+}
+
+void rolling_update::switch_server() {
+  if (has_turned()) {  // the server stays as it is, and the proof ends its withdrawal
+    direction_ = direction::back;
+    return prove_server();
   }
-  const auto withdraw_removed = [this](const std::string& server, const done& then) {
-    withdraw(replica_, server, progress_.delay, [then] { then({}); });
-  };
-  const auto store_target = [self = shared_from_this(), this](const admin_result<void>&) {
-    find_late_failure();
-    if (!progress_.failure.empty()) return advance();
-    store(catalog::sync_application{owner_->make_edit_stamp(caller_), progress_.target}, [self](const auto& installed) {
-      self->finish(installed, refuse({errc::conflict, "the rollout is complete already"}));
-    });
-  };
-  for_all_servers(std::move(removed), withdraw_removed, store_target, replica_.sessions().strand());
+  if (!owner_->rollouts().keeper().may_stop_server(*this, application_)) return advance();
+  record_.switched = direction_ == direction::forward ? index_ + 1 : index_;
+  record_.steps[index_].stopped_pid = reported_pid(*replica_.current(), server());
+  store(phase::replacing, plan_.as_change(), [this](const admin_result<void>& installed) {
+    if (!installed) return conclude_step(installed);
+    if (record_.is_restart()) return restart_server();
+    has_turned() ? advance() : prove_server();
+  });
 }
 
-bool rolling_update::must_prove(std::size_t index) const {
+void rolling_update::restart_server() {
+  const auto unless_failed = [this](const next_action& then) {
+    return accepting_conflict(enter(phase::replacing, [this, then](const admin_result<void>& outcome) {
+      if (outcome) return then();
+      // A node that is being reloaded forgets its requests.
+      if (is_on_awaited_node(*replica_.current(), server())) return go_on();
+      const auto conclude = enter(phase::replacing, [this](const auto& verdict) { conclude_step(verdict); });
+      add_last_lines(replica_, server(), fmt::format("{}: {}", server(), outcome.error().cause.message),
+                     [conclude](const std::string& whole) {
+                       conclude(refuse({errc::conflict, whole}));
+                     });
+    }));
+  };
+  owner_->stop_server(caller_, server(), unless_failed([=, this] {
+                        owner_->start_server(caller_, server(), unless_failed([this] { prove_server(); }));
+                      }));
+}
+
+void rolling_update::prove_server() {
+  if (!must_prove()) return conclude_step({});
+  prove(replica_, server(), /*stable_time=*/{}, enter(phase::proving, [this](const admin_result<void>& proven) {
+          if (!proven || !record_.failure.empty() || record_.stable_time == duration{}) return conclude_step(proven);
+          observe(replica_, server(), record_.stable_time,
+                  enter(phase::observing, [this](const auto& verdict) { conclude_step(verdict); }));
+        }));
+}
+
+void rolling_update::conclude_step(const admin_result<void>& verdict) {
   const auto state = replica_.current();
-  const auto& [server, was_running] = progress_.steps[index];
-  return should_run(*state, server, was_running, /*is_wanted=*/is_member(*state, server));
+  if (verdict) {
+    const auto* reported = state->nodes.servers.find(server());
+    if (reported != nullptr) proven_[server()] = reported->status.condition.last_failure.time_ms;
+    return advance();
+  }
+  const auto& cause = verdict.error().cause;
+  note_failure(index_, cause.message);
+  if (direction_ == direction::back && !is_on_down_node(*state, server())) {
+    // The previous descriptor fails too. Going on would stop members that still serve, so an operator must ask.
+    if (record_.switched != 0 && !record_.is_undo_asked) return interrupt(cause);
+    unrestored_ = cause.message;
+  }
+  advance();
 }
 
-// --- The stored state ---
-
-const catalog::application* rolling_update::application_in(const published_state& state) const {
-  const auto* found = state.view.state.find_application(progress_.target->name);
-  return found != nullptr && found->row_key == row_key_ && found->info->revision == revision_ ? found : nullptr;
-}
-
-void rolling_update::store(catalog::change change, done then) {
-  auto unless_replaced = [self = shared_from_this(),
-                          change = std::move(change)](const published_state& state) -> result<catalog::change> {
-    if (state.term != self->term_) return fail(errc::not_master, "the master has changed meanwhile");
-    if (self->application_in(state) != nullptr) return change;
-    return fail(errc::conflict, "another change of the application has ended the rollout");
-  };
-  auto on_answer = [self = shared_from_this(), then = std::move(then)](const admin_result<void>& outcome) {
-    self->replica_.sessions().strand().post([self, then, outcome] {
-      outcome || outcome.error().is_stored ? then(outcome) : self->give_up(outcome.error().cause);
-    });
-  };
-  owner_->enqueue({caller_, progress_.target->name, /*policy=*/{}, change_queue::kind::reads_state,
-                   std::move(unless_replaced), std::move(on_answer)});
-}
-
-void rolling_update::store_progress(done then) {
-  store(catalog::set_rollout{std::make_shared<const catalog::rollout>(progress_)}, std::move(then));
-}
-
-void rolling_update::give_up(error cause) {
+void rolling_update::look_for_late_failure(const next_action& then) {
   const auto state = replica_.current();
-  if (const auto* application = application_in(*state); application != nullptr && application->rollout) {
+  for (std::size_t index = 0; index < record_.switched && record_.failure.empty(); ++index) {
+    const auto proof = proven_.find(record_.steps[index].server);
+    const auto failure = proof != proven_.end() ? failure_since(*state, proof->first, proof->second) : "";
+    if (failure.empty()) continue;
+    const auto turn_back = enter(phase::preparing, [this, index, then](const admin_result<void>& verdict) {
+      note_failure(index, verdict.error().cause.message);
+      // It goes back first, while the others still serve.
+      std::swap(record_.steps[index], record_.steps[record_.switched - 1]);
+      then();
+    });
+    return add_last_lines(replica_, proof->first, failure, [turn_back](const std::string& whole) {
+      turn_back(refuse({errc::conflict, whole}));
+    });
+  }
+  then();
+}
+
+void rolling_update::note_failure(std::size_t index, const std::string& message) {
+  auto& failures = record_.steps[index].failures;
+  if (failures.size() == failures_per_step_max) failures.pop_back();
+  failures.push_back(message);
+  if (record_.failure.empty()) record_.failure = message;
+}
+
+bool rolling_update::must_prove() const {
+  const auto state = replica_.current();
+  return record_.is_restart() ||
+         should_run(*state, server(), record_.steps[index_].was_running, /*is_wanted=*/is_member(*state, server()));
+}
+
+bool rolling_update::is_replacing_in(const std::string& application) const {
+  return (phase_ == phase::replacing || phase_ == phase::proving) && application_ == application;
+}
+
+// --- The ends ---
+
+void rolling_update::complete_update() {
+  const auto state = replica_.current();
+  const auto* application = application_in(*state);
+  if (application == nullptr) return handle_state(*state);
+  if (application->rollout && application->rollout->steps.size() != record_.steps.size()) {
+    return begin();  // the last steps were left out, which is not stored yet
+  }
+  const auto store_target = [this] {
+    if (!record_.failure.empty()) return advance();
+    const auto conclude = [this](const admin_result<void>& installed) {
+      // A node that was left out for its disk says that it has not installed the server.
+      finish(record_.left_out.empty() ? installed : admin_result<void>{},
+             refuse({errc::conflict, "the rollout is complete already"}));
+    };
+    store(phase::ending, catalog::sync_application{owner_->make_edit_stamp(caller_), plan_.target()}, conclude,
+          {.keeps_data = record_.kind == catalog::rollout_kind::undo});
+  };
+  const auto withdraw_removed = [&replica = replica_, delay = record_.delay](const std::string& id, const done& then) {
+    withdraw(replica, id, delay, [then] { then({}); });
+  };
+  for_all_servers(
+      descriptor::difference_of(*application->owned, descriptor::expand_application(*plan_.target())).removed,
+      withdraw_removed, enter(phase::withdrawing, [=, this](const auto&) { look_for_late_failure(store_target); }),
+      strand_);
+}
+
+void rolling_update::end_undone_update() {
+  const auto conclude = [this](const auto&) {
+    const std::string restored = "the previous descriptor is restored";
+    const auto rest = unrestored_.empty() ? "" : "; but with it, " + unrestored_;
+    finish(refuse({errc::conflict, restored + ", because " + record_.failure + rest}),
+           rest.empty() ? admin_result<void>{} : refuse({errc::conflict, restored + rest}));
+  };
+  // The last failures are not stored yet.
+  store(phase::preparing, plan_.as_change(),
+        [=, this](const auto&) { store(phase::ending, catalog::remove_rollout{plan_.target()->name}, conclude); });
+}
+
+void rolling_update::end_restart() {
+  for (const auto& id : record_.left_out) {
+    if (record_.allows_down_nodes || !record_.failure.empty() || !is_on_down_node(*replica_.current(), id)) continue;
+    record_.failure = fmt::format("the node of server '{}' has gone down", id);
+  }
+  if (record_.steps.empty() && record_.failure.empty()) record_.failure = "all of its servers are left out";
+  record_.stage = record_.failure.empty() ? catalog::rollout_stage::complete : catalog::rollout_stage::failed;
+  store(phase::ending, plan_.as_change(), [this](const auto&) {
+    finish(record_.failure.empty() ? admin_result<void>{} : refuse({errc::conflict, record_.failure}), /*undone=*/{});
+  });
+}
+
+void rolling_update::interrupt(const error& cause) {
+  if (record_.is_restart()) {
+    if (record_.failure.empty()) record_.failure = cause.message;
+    return end_restart();
+  }
+  if (record_.id.empty()) return leave(cause);
+  record_.stage = catalog::rollout_stage::interrupted;
+  // This changes no application, so it needs no update lock.
+  owner_->propose(
+      caller_, catalog::record_rollout{std::make_shared<const catalog::rollout_record>(record_)},
+      [stored = enter(phase::ending, [this, cause](const auto&) { leave(cause); })](const auto&) { stored({}); });
+}
+
+void rolling_update::leave(error cause) {
+  const auto state = replica_.current();
+  const auto* logged = state->view.state.rollouts().get(record_.id);
+  if (logged != nullptr && logged->content->stage == catalog::rollout_stage::running) {
+    cause = {errc::outcome_unknown, fmt::format("the rollout goes on when a master takes changes, and {}: {}",
+                                                progress_text(*logged->content), cause.message)};
+  } else if (const auto* application = application_in(*state); application != nullptr && application->rollout) {
     cause.message = fmt::format("the rollout is interrupted until `muster app resume` or `undo`, and {}: {}",
                                 progress_text(*application->rollout), cause.message);
   }
@@ -307,13 +398,53 @@ void rolling_update::give_up(error cause) {
 }
 
 void rolling_update::finish(const admin_result<void>& completed, const admin_result<void>& undone) {
-  announce(/*is_driven=*/false);
-  if (!completed && (progress_.switched != 0 || !progress_.failure.empty())) {
+  phase_ = phase::ended;
+  ++transitions_;
+  owner_->rollouts().keeper().remove(*this);
+  const bool goes_on = !completed && completed.error().cause.code == errc::outcome_unknown && !record_.id.empty();
+  if (!completed && !goes_on && (record_.switched != 0 || !record_.failure.empty())) {
     owner_->ports_.log.write(event{severity::warning, "rollout_failed"}
-                                 .with("application", progress_.target->name)
+                                 .with("application", record_.applications.front())
                                  .with("message", completed.error().cause.message));
   }
-  for (const auto& [goal, answer] : waiters_) answer(goal == rollout_goal::undo ? undone : completed);
+  for (const auto& [goal, answer] : std::exchange(waiters_, {}))
+    answer(goal == rollout_goal::undo ? undone : completed);
+}
+
+// --- The stored state ---
+
+const catalog::application* rolling_update::application_in(const published_state& state) const {
+  const auto* found = plan_.application_in(state);
+  return found != nullptr && found->row_key == row_key_ ? found : nullptr;
+}
+
+void rolling_update::store(phase next, catalog::change change, const done& then, const update_policy& policy) {
+  const auto on_answer = enter(next, [this, then](const admin_result<void>& outcome) {
+    if (outcome || outcome.error().is_stored) return then(outcome);
+    const auto state = replica_.current();
+    const auto* logged = state->view.state.rollouts().get(record_.id);
+    const auto& cause = outcome.error().cause;
+    if (logged == nullptr || application_in(*state) == nullptr || may_pass(cause.code)) return leave(cause);
+    record_ = *logged->content;
+    interrupt(cause);
+  });
+  if (record_.is_restart()) {
+    return owner_->propose(caller_, std::move(change), [on_answer](const result<replication::serial>& outcome) {
+      on_answer(outcome ? admin_result<void>{} : refuse(outcome.error()));
+    });
+  }
+  auto unless_replaced = [self = shared_from_this(),
+                          change = std::move(change)](const published_state& state) -> result<catalog::change> {
+    if (state.term != self->term_ || self->phase_ == phase::ended) {
+      return fail(errc::not_master, "the master has changed meanwhile");
+    }
+    if (self->application_in(state) != nullptr) return change;
+    return fail(errc::conflict, "another change of the application has ended the rollout");
+  };
+  const bool has_style = policy.is_reviewed || policy.keeps_data;
+  owner_->enqueue({caller_, plan_.target()->name, policy,
+                   has_style ? change_queue::kind::exclusive : change_queue::kind::reads_state,
+                   std::move(unless_replaced), on_answer});
 }
 
 }  // namespace muster::registry

@@ -1,4 +1,5 @@
 #include "muster/grid/registry/server_steps.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -25,35 +26,6 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
   add_last_lines(replica, server, message, [answer](const std::string& whole) {
     answer(registry::refuse({errc::conflict, whole}));
   });
-}
-
-/// Runs on the strand, when the server has just passed.
-void watch_passed_server(service& replica, const std::string& server, duration stable_time,
-                         const admin_answer<void>& answer) {
-  const auto passed = replica.current();
-  const auto* reported = passed->nodes.servers.find(server);
-  if (stable_time == duration{} || reported == nullptr || !reported->status.is_enabled) return answer({});
-  const auto find_failure = [&replica, server, node = reported->node,
-                             since = reported->status.condition.last_failure.time_ms] {
-    const auto state = replica.current();
-    return is_down(*state, node) ? fmt::format("node '{}' of server '{}' has gone down", node, server)
-                                 : failure_since(*state, server, since);
-  };
-  auto& strand = replica.sessions().strand();
-  const auto pid = reported->status.pid;
-  const auto conclude = [=, &replica, &strand](const result<void>& waited) {
-    const auto failure = find_failure();
-    if (!failure.empty()) return fail_with_last_lines(replica, server, failure, answer);
-    // A check counts as failed only after several failures. A second proof waits until the last one has passed.
-    const auto state = replica.current();
-    const auto* latest = state->nodes.servers.find(server);
-    if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
-      return prove(replica, server, /*stable_time=*/{}, answer);
-    }
-    strand.post([answer, waited] { answer(waited ? admin_result<void>{} : registry::refuse(waited.error())); });
-  };
-  replica.nodes().waiters().add([find_failure] { return !find_failure().empty(); }, strand.now() + stable_time,
-                                conclude);
 }
 
 struct server_batch : std::enable_shared_from_this<server_batch> {
@@ -86,6 +58,14 @@ bool runs_or_fails(const published_state& state, const std::string& server) {
   return reported->status.pid != 0 && reported->status.state != node_protocol::server_state::deactivating;
 }
 
+bool serves(const published_state& state, const std::string& server) {
+  const auto* reported = state.nodes.servers.find(server);
+  if (reported == nullptr || is_down(state, reported->node)) return false;
+  const auto& status = reported->status;
+  return status.state == node_protocol::server_state::active && !status.condition.awaits_check &&
+         status.condition.check_failure.empty();
+}
+
 bool is_member(const published_state& state, const std::string& server) {
   const auto* deployed = state.view.state.find_server(server);
   if (deployed == nullptr) return false;
@@ -111,6 +91,12 @@ bool is_down(const published_state& state, const std::string& node) {
   return found == nullptr || found->presence == locator::node_presence::silent;
 }
 
+bool has_failing_disk(const published_state& state, const std::string& node) {
+  const auto* found = state.nodes.nodes.find(node);
+  return found != nullptr && found->protocol_version >= node_protocol::version_with_start_checks && found->condition &&
+         found->condition->daemon.has_failing_disk();
+}
+
 std::string failure_since(const published_state& state, const std::string& server, std::int64_t failure_time_ms) {
   const auto* reported = state.nodes.servers.find(server);
   if (reported == nullptr) return {};
@@ -118,6 +104,29 @@ std::string failure_since(const published_state& state, const std::string& serve
   const auto& cause =
       condition.last_failure.time_ms > failure_time_ms ? condition.last_failure.cause : condition.check_failure;
   return cause.empty() ? "" : fmt::format("server '{}' has failed after its update: {}", server, cause);
+}
+
+void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer) {
+  const auto conclude = [&strand = replica.sessions().strand(), answer, id = next.id,
+                         node = next.node](result<void> checked) {
+    if (!checked) {
+      checked.error().message.insert(
+          0, fmt::format("server '{}' runs on, since node '{}' could not start it again: ", id, node));
+    }
+    strand.post([answer, checked] { answer(checked ? admin_result<void>{} : registry::refuse(checked.error())); });
+  };
+  const auto state = replica.current();
+  if (!serves(*state, next.id)) return conclude({});
+  const auto* node = state->nodes.nodes.find(next.node);
+  if (node == nullptr) return conclude(fail(errc::unavailable, "the node is down"));
+  if (node->protocol_version < node_protocol::version_with_start_checks) return conclude({});
+  // The plan may hold secrets.
+  if (!node->may_run_programs) return conclude(fail(errc::unavailable, "its certificate lets it run no programs"));
+  auto plan = descriptor::make_plan(next, node->facts, state->nodes.owner_of(next.id));
+  if (!plan) return conclude(fail(plan.error()));
+  replica.nodes().send(next.node, node_protocol::check_start{*std::move(plan)}, [conclude](const auto& outcome) {
+    conclude(outcome ? result<void>{} : fail(outcome.error().cause));
+  });
 }
 
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
@@ -139,7 +148,7 @@ void prove(service& replica, const std::string& server, duration stable_time, co
       const auto message = explain_failure(*replica.current(), server, outcome.error().cause);
       return fail_with_last_lines(replica, server, message, answer);
     }
-    replica.sessions().strand().post([=, &replica] { watch_passed_server(replica, server, stable_time, answer); });
+    replica.sessions().strand().post([=, &replica] { observe(replica, server, stable_time, answer); });
   };
   const auto state = replica.current();
   const auto* deployed = state->view.state.find_server(server);
@@ -151,6 +160,33 @@ void prove(service& replica, const std::string& server, duration stable_time, co
   const auto* reported = state->nodes.servers.find(server);
   if (reported != nullptr && !reported->status.is_enabled) return conclude({});
   replica.nodes().send(node, node_protocol::start_server{server}, conclude);
+}
+
+void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
+  const auto passed = replica.current();
+  const auto* reported = passed->nodes.servers.find(server);
+  if (stable_time == duration{} || reported == nullptr || !reported->status.is_enabled) return answer({});
+  const auto find_failure = [&replica, server, node = reported->node,
+                             since = reported->status.condition.last_failure.time_ms] {
+    const auto state = replica.current();
+    return is_down(*state, node) ? fmt::format("node '{}' of server '{}' has gone down", node, server)
+                                 : failure_since(*state, server, since);
+  };
+  auto& strand = replica.sessions().strand();
+  const auto pid = reported->status.pid;
+  const auto conclude = [=, &replica, &strand](const result<void>& waited) {
+    const auto failure = find_failure();
+    if (!failure.empty()) return fail_with_last_lines(replica, server, failure, answer);
+    // A check counts as failed only after several failures. A second proof waits until the last one has passed.
+    const auto state = replica.current();
+    const auto* latest = state->nodes.servers.find(server);
+    if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
+      return prove(replica, server, /*stable_time=*/{}, answer);
+    }
+    strand.post([answer, waited] { answer(waited ? admin_result<void>{} : registry::refuse(waited.error())); });
+  };
+  replica.nodes().waiters().add([find_failure] { return !find_failure().empty(); }, strand.now() + stable_time,
+                                conclude);
 }
 
 void add_last_lines(service& replica, const std::string& server, const std::string& message,

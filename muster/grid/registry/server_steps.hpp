@@ -13,6 +13,8 @@ namespace muster::registry {
 
 /// A server that an earlier update has left failing counts, so that the next one must show that it is repaired.
 [[nodiscard]] bool runs_or_fails(const published_state& state, const std::string& server);
+/// Whether the server is active on a node that is up, and passes its check.
+[[nodiscard]] bool serves(const published_state& state, const std::string& server);
 /// Whether the server is in a replica group, or is an instance of a deployed service.
 [[nodiscard]] bool is_member(const published_state& state, const std::string& server);
 /// Whether a deployed server must be active after an update. With `is_wanted`, one that starts on demand must be.
@@ -20,15 +22,22 @@ namespace muster::registry {
                               bool is_wanted);
 /// Whether the node has no session or has fallen silent, and is not expected back within seconds.
 [[nodiscard]] bool is_down(const published_state& state, const std::string& node);
+/// Whether the node says so, and is new enough to keep its servers running meanwhile.
+[[nodiscard]] bool has_failing_disk(const published_state& state, const std::string& node);
 /// Says that the server fails its check, or has failed later than its node's time `failure_time_ms`. Otherwise empty.
 [[nodiscard]] std::string failure_since(const published_state& state, const std::string& server,
                                         std::int64_t failure_time_ms);
 
+/// See `node_protocol::check_start`. `next` is what the server is to become. It succeeds at once unless the server
+/// `serves`, or if the node is too old. The error names the server, and has the node's code.
+void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer);
 /// See `node_protocol::withdraw_server`. Does nothing unless the server `is_member`, or if its node is down or too old.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
 /// See `node_protocol::prove_server`. A node of release 0.1.0 only starts the server. The server must then keep passing
 /// for `stable_time`. An error names the server, and has its last lines.
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
+/// The second part of `prove`. Call it on the strand, when the server has just passed.
+void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
 /// Adds the server's last lines to the message about its failure.
 void add_last_lines(service& replica, const std::string& server, const std::string& message,
                     const std::function<void(const std::string&)>& then);

@@ -76,6 +76,7 @@ service::service(const service_options& options, const ports& dependencies, std:
       on_services_changed_{dependencies.on_services_changed},
       on_other_database_{dependencies.on_other_database},
       audit_{dependencies.strand, dependencies.audit},
+      ends_{audit_, dependencies.wall_clock_ms()},
       observers_{options.observer_queue_max,
                  {dependencies.strand, dependencies.log, dependencies.metrics,
                   [this](session::session_id id) { return sessions_.is_open(id); }}},
@@ -146,7 +147,7 @@ result<void> service::load(const replication::options& options) {
       .on_event = [this](const replication::event& core_event) { handle_event(core_event); },
   };
   if (auto loaded = driver_.load(options, std::move(hooks)); !loaded) return loaded;
-  had_database_ = driver_.replica().history().has_database();
+  if (driver_.replica().history().has_database()) stage_ = stage::starting_with_database;
   publisher_.start([this](const published_state& state) { observers_.handle_published(state); });
   return {};
 }
@@ -189,10 +190,10 @@ void service::turn() {
   driver_.perform_effects();
   publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
   follow_role(now);
-  const bool starts_serving = !has_started_serving_ && driver_.is_serving();
+  const bool starts_serving = stage_ != stage::serving && driver_.is_serving();
   if (starts_serving) {
     publisher_.republish();
-    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && !had_database_);
+    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && stage_ == stage::starting_empty);
   }
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
   // That must hold for the first client too, so this call comes before `on_serving`.
@@ -204,14 +205,16 @@ void service::turn() {
   announce_members(now);
   publisher_.update_problems();
   if (starts_serving) {
-    has_started_serving_ = true;
+    stage_ = stage::serving;
     listener_.on_serving();
   }
   serve_observers();
+  ends_.turn(current()->nodes.servers, current()->view.state, now);
   audit_.tick(now);
-  strand_.wake_at(std::min({driver_.next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
-                            audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
-                            agents_.next_deadline(), roles_.next_deadline(), trust_.next_deadline()}));
+  strand_.wake_at(
+      std::min({driver_.next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(), audit_.next_deadline(),
+                ends_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
+                agents_.next_deadline(), roles_.next_deadline(), trust_.next_deadline()}));
 }
 
 void service::follow_role(instant now) {

@@ -11,6 +11,7 @@
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/agent_registry.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/end_recorder.hpp"
 #include "muster/grid/registry/instance_registry.hpp"
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/observer_registry.hpp"
@@ -143,6 +144,10 @@ class service {
   void set_url(std::string url);
   /// Likewise for the rollouts that this master drives, and who has begun each. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users);
+  /// See `publisher::check_all_run`. Call it on the strand.
+  [[nodiscard]] result<void> check_all_run(std::string_view release) const {
+    return publisher_.check_all_run(std::string{release});
+  }
   /// During a move from IceGrid: what is wrong with it, or nothing.
   void set_move_trouble(std::string trouble);
   /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.
@@ -176,6 +181,9 @@ class service {
   void handle_shut_down(replication::peer_id from);
 
  private:
+  /// It is `serving` once `listener::on_serving` has been called.
+  enum class stage : std::uint8_t { starting_empty, starting_with_database, serving };
+
   service(const service_options& options, const ports& dependencies, std::uint64_t seed);
 
   result<void> load(const replication::options& options);
@@ -202,6 +210,7 @@ class service {
   std::function<void(uuid)> on_other_database_;
 
   audit_trail audit_;
+  end_recorder ends_;
   observer_registry observers_;
   replica_metrics metrics_;
   replication_driver driver_;
@@ -220,8 +229,7 @@ class service {
   std::uint64_t announced_index_{0};  ///< of the services
 
   uuid served_database_;
-  bool had_database_{false};         ///< at the start
-  bool has_started_serving_{false};  ///< `listener::on_serving` has been called
+  stage stage_{stage::starting_empty};
   bool awaits_founding_{false};
   bool is_stopped_{false};
 };

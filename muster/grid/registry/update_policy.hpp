@@ -7,6 +7,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/application.hpp"
+#include "muster/grid/catalog/rollout_log.hpp"
 
 namespace muster::registry {
 
@@ -34,6 +35,11 @@ struct update_policy {
   bool allows_down_nodes{false};
   /// If set, the change fails unless the application still has this `tag_of`. It needs `is_reviewed`.
   std::optional<std::string> expected_tag{};
+  /// The nodes keep the data of the servers that the change removes.
+  bool keeps_data{false};
+  catalog::rollout_kind rollout_kind{};
+  /// Lets the caller find its rollout at another master. If it is empty, the master chooses one.
+  std::string rollout_id{};
 
   /// Fails with `conflict` unless the application is as expected. `stored` is null if there is none.
   [[nodiscard]] result<void> check_tag(const std::string& name, const catalog::application* stored) const;

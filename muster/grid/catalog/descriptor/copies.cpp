@@ -30,4 +30,42 @@ IceGrid::ApplicationDescriptor with_copies_of(const IceGrid::ApplicationDescript
   return version;
 }
 
+std::size_t count_copies(const IceGrid::ApplicationDescriptor& application) {
+  std::size_t count = 0;
+  for (const auto& [name, node] : application.nodes) count += node.serverInstances.size();
+  return count;
+}
+
+bool has_dropped_copies(const IceGrid::ApplicationDescriptor& application) {
+  return application.variables.contains("former") && count_copies(application) != 0;
+}
+
+bool needs_free_port(const IceGrid::ApplicationDescriptor& application) {
+  return std::ranges::any_of(application.serverTemplates, [](const auto& entry) {
+    const auto& server = entry.second.descriptor;
+    return server && std::ranges::any_of(server->propertySet.properties, [](const auto& one) {
+             return one.name == "Muster.Service.Port" && one.value != "auto";
+           });
+  });
+}
+
+bool has_second_ids(const IceGrid::ApplicationDescriptor& application) {
+  const auto is_second = [](const IceGrid::ServerInstanceDescriptor& copy) {
+    return std::ranges::any_of(copy.parameterValues, [](const auto& label) { return label.second.ends_with('b'); });
+  };
+  return std::ranges::any_of(
+      application.nodes, [&](const auto& node) { return std::ranges::any_of(node.second.serverInstances, is_second); });
+}
+
+void set_second_ids(IceGrid::ApplicationDescriptor& application, bool are_wanted) {
+  if (has_second_ids(application) == are_wanted) return;
+  for (auto& [name, node] : application.nodes) {
+    for (auto& copy : node.serverInstances) {
+      auto& label = copy.parameterValues.begin()->second;
+      if (label.ends_with('b')) label.pop_back();
+      if (are_wanted) label += 'b';
+    }
+  }
+}
+
 }  // namespace muster::descriptor

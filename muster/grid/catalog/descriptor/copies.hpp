@@ -19,4 +19,15 @@ inline constexpr std::string_view run_description =
 [[nodiscard]] IceGrid::ApplicationDescriptor with_copies_of(const IceGrid::ApplicationDescriptor& current,
                                                             IceGrid::ApplicationDescriptor version);
 
+// The rest is for an application that `has_copies`.
+
+[[nodiscard]] std::size_t count_copies(const IceGrid::ApplicationDescriptor& application);
+/// Whether the update that has made this version has removed copies only because it named no number.
+[[nodiscard]] bool has_dropped_copies(const IceGrid::ApplicationDescriptor& application);
+/// Whether the program has a fixed port, so that two copies cannot share a machine.
+[[nodiscard]] bool needs_free_port(const IceGrid::ApplicationDescriptor& application);
+/// A rollout starts first if the ids of the copies change, between `web-1` and the *second* id `web-1b`.
+[[nodiscard]] bool has_second_ids(const IceGrid::ApplicationDescriptor& application);
+void set_second_ids(IceGrid::ApplicationDescriptor& application, bool are_wanted);
+
 }  // namespace muster::descriptor

@@ -86,7 +86,8 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
     case catalog::table::versions:     // an export has the present state, in a form that every release can import
     case catalog::table::withdrawals:  // the master checks the adapters again
     // A rollout describes running processes, which an import does not bring along. `muster db export` warns of it.
-    case catalog::table::rollouts: break;
+    case catalog::table::rollouts:
+    case catalog::table::rollout_log: break;
   }
 }
 

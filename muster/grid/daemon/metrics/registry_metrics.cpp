@@ -42,6 +42,7 @@ class family_list {
   void add_sample(std::uint64_t value, labels sample_labels = {}) {
     add(static_cast<double>(value), std::move(sample_labels));
   }
+  void add_sample(double value, labels sample_labels) { add(value, std::move(sample_labels)); }
   void add_sample(std::int64_t value, labels sample_labels = {}) {
     add(static_cast<double>(value), std::move(sample_labels));
   }
@@ -126,6 +127,25 @@ void collect_requests(const registry_metrics& metrics, family_list& out) {
   out.add_gauge("muster_allocated_objects", "Objects that client sessions hold.", metrics.allocated_objects);
   out.add_gauge("muster_allocations_waiting", "Requests that wait for an object to be released.",
                 metrics.allocations_waiting);
+}
+
+void collect_servers(const std::vector<registry_metrics::server_figures>& servers, family_list& out) {
+  const auto labels_of = [](const registry_metrics::server_figures& one) {
+    return labels{{"server", one.server}, {"node", one.node}, {"application", one.application}};
+  };
+  out.begin_family("muster_server_restarts_total", "Starts of a server after the first that its node knows of.",
+                   prometheus::MetricType::Counter);
+  for (const auto& one : servers) out.add_sample(one.restarts, labels_of(one));
+  out.begin_family("muster_server_memory_bytes", "Resident memory of a running server's processes.",
+                   prometheus::MetricType::Gauge);
+  for (const auto& one : servers) {
+    if (one.memory_bytes) out.add_sample(*one.memory_bytes, labels_of(one));
+  }
+  out.begin_family("muster_server_cpu_seconds_total", "Processor time of a running server's processes.",
+                   prometheus::MetricType::Counter);
+  for (const auto& one : servers) {
+    if (one.memory_bytes) out.add_sample(one.processor_seconds, labels_of(one));
+  }
 }
 
 void collect_observers_and_changes(const registry_metrics& metrics, family_list& out) {
@@ -301,6 +321,11 @@ void registry_metrics::set_problems_and_servers(counts problems_by_kind, counts 
   grid_.servers = std::move(servers_by_state);
 }
 
+void registry_metrics::set_server_figures(std::vector<server_figures> figures) {
+  const std::lock_guard guard{slaves_mutex_};
+  grid_.figures = std::move(figures);
+}
+
 void registry_metrics::remove_slave(const std::string& name) {
   const std::lock_guard guard{slaves_mutex_};
   slaves_.erase(name);
@@ -324,6 +349,7 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   out.begin_family("muster_servers", "Deployed servers. The state is unknown while their node is down.",
                    prometheus::MetricType::Gauge);
   for (const auto& [state, count] : grid_.servers) out.add_sample(count, {{"state", std::string{state}}});
+  collect_servers(grid_.figures, out);
   out.begin_family("muster_slave_lag_changes",
                    "Changes that a connected slave does not have yet. A snapshot in transit counts as received.",
                    prometheus::MetricType::Gauge);

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -129,6 +130,16 @@ class registry_metrics {
   using counts = std::map<std::string_view, std::uint64_t>;
   void set_problems_and_servers(counts problems_by_kind, counts servers_by_state);
 
+  struct server_figures {
+    std::string server;
+    std::string node;
+    std::string application;
+    std::uint64_t restarts{0};
+    std::optional<std::uint64_t> memory_bytes{};  ///< nothing unless it runs and is measured
+    double processor_seconds{0};
+  };
+  void set_server_figures(std::vector<server_figures> figures);
+
   /// Returns all metrics with their current values. `version` is the program's version.
   [[nodiscard]] std::vector<prometheus::MetricFamily> collect(std::string_view version) const;
 
@@ -136,6 +147,7 @@ class registry_metrics {
   struct grid_counts {
     counts problems;
     counts servers;
+    std::vector<server_figures> figures;
   };
   struct slave {
     std::uint64_t lag_changes{};

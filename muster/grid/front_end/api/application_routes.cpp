@@ -4,6 +4,8 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/application_part.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/catalog/rollback.hpp"
+#include "muster/grid/catalog/versions.hpp"
 #include "muster/grid/front_end/api/application_body.hpp"
 #include "muster/grid/front_end/api/application_change.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
@@ -65,30 +67,21 @@ result<registry::update_policy> common_policy_of(const call& asked, bool waits, 
   if (!policy.waits && (*allows_down || *stable_time != duration{})) {
     return fail(errc::invalid_argument, "'stable' and 'allow-down' go only with wait=true or rolling=true");
   }
+  policy.rollout_id = asked.parameter("rollout");
   if (rolls) policy.rolling_delay = *delay;
   if (asked.target.parameters.contains("if-tag")) policy.expected_tag = asked.parameter("if-tag");
   return policy;
 }
 
-json::object summarise_rollout(const call& asked, const catalog::application& application) {
-  const auto& rollout = *application.rollout;
-  const auto user = asked.state->user_of_running_rollout(application);
-  return {
-      {"application", text(application.id())}, {"switched", rollout.switched},
-      {"total", rollout.steps.size()},         {"failure", text_or_null(problems::without_secrets(rollout.failure))},
-      {"running", user.has_value()},           {"begun_by", text_or_null(user.value_or(""))}};
-}
-
 json::object summarise_application(const call& asked, const catalog::application& application) {
   const auto& info = *application.info;
-  json::object out{{"name", text(application.id())},
-                   {"revision", info.revision},
-                   {"updated", to_time_text(info.updateTime)},
-                   {"updated_by", text(info.updateUser)},
-                   {"servers", application.owned->servers.size()},
-                   {"rollout", nullptr}};
-  if (application.rollout) out["rollout"] = summarise_rollout(asked, application);
-  return out;
+  return {{"name", text(application.id())},
+          {"version", catalog::versions_of(application).back().number},
+          {"revision", info.revision},
+          {"updated", to_time_text(info.updateTime)},
+          {"updated_by", text(info.updateUser)},
+          {"servers", application.owned->servers.size()},
+          {"rollout", summarise_rollout(asked, application)}};
 }
 
 }  // namespace
@@ -138,14 +131,6 @@ json::array applications_of(const call& asked) {
   return out;
 }
 
-json::array rollouts_of(const call& asked) {
-  json::array out;
-  for (const auto& application : applications_of(asked)) {
-    if (const auto& rollout = application.at("rollout"); !rollout.is_null()) out.push_back(rollout);
-  }
-  return out;
-}
-
 void list_applications(const call& asked) {
   const auto is_consistent = asked.flag("consistent");
   if (!is_consistent) return asked.refuse(is_consistent.error());
@@ -161,6 +146,7 @@ void describe_application(const call& asked) {
   const auto* application = *found;
   auto out = summarise_application(asked, *application);
   out["tag"] = registry::tag_of(application);
+  out["started_first"] = catalog::was_started_first(*application);
   out["problems"] = problems_of(asked, "application");
   if (asked.sees_secrets) out["descriptor"] = application_json(application->info->descriptor, *application->owned);
   asked.answer(std::move(out));
@@ -201,19 +187,6 @@ void sync_application(const call& asked) {
 
 void remove_application(const call& asked) {
   asked.replica.administration->remove_application(asked.caller, asked.name, asked.then(list_applications));
-}
-
-void resume_rollout(const call& asked) {
-  using enum registry::rollout_goal;
-  const auto allows_down = asked.flag("allow-down");
-  if (!allows_down) return asked.refuse(allows_down.error());
-  asked.replica.administration->continue_rollout(
-      asked.caller, asked.name, *allows_down ? complete_without_down_nodes : complete, asked.then(list_applications));
-}
-
-void undo_rollout(const call& asked) {
-  asked.replica.administration->continue_rollout(asked.caller, asked.name, registry::rollout_goal::undo,
-                                                 asked.then(list_applications));
 }
 
 }  // namespace muster::api

@@ -51,6 +51,7 @@ struct call {
 [[nodiscard]] json::array applications_of(const call& asked);
 /// The unfinished ones, running or not.
 [[nodiscard]] json::array rollouts_of(const call& asked);
+[[nodiscard]] json::array restarts_of(const call& asked);
 [[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
 [[nodiscard]] json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter);
 [[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
@@ -78,8 +79,6 @@ void validate_application(const call& asked);
 void diff_application(const call& asked);
 void sync_application(const call& asked);
 void remove_application(const call& asked);
-void resume_rollout(const call& asked);
-void undo_rollout(const call& asked);
 /// Reads the parameters of a sync.
 [[nodiscard]] result<registry::update_policy> policy_of(const call& asked);
 /// Likewise for a change that always rolls.
@@ -90,6 +89,14 @@ void undo_rollout(const call& asked);
 [[nodiscard]] json::object summarise_change(const catalog::application* before,
                                             const IceGrid::ApplicationDescriptor& after,
                                             const descriptor::contents& expanded);
+// rollout_routes.cpp
+void list_rollouts(const call& asked);
+void roll_restart(const call& asked);
+void resume_rollout(const call& asked);
+void undo_rollout(const call& asked);
+/// Null if the application has no unfinished update.
+[[nodiscard]] json::value summarise_rollout(const call& asked, const catalog::application& application);
+
 // version_routes.cpp
 void list_versions(const call& asked);
 void describe_rollback(const call& asked);
@@ -139,6 +146,8 @@ void drain_node(const call& asked);
 void resume_node(const call& asked);
 // server_routes.cpp
 void list_servers(const call& asked);
+/// The ids that the parameters `id`, `node`, `app` and `group` select, sorted.
+[[nodiscard]] result<std::vector<std::string>> selected_servers(const call& asked);
 void describe_server(const call& asked);
 void start_server(const call& asked);
 void stop_server(const call& asked);

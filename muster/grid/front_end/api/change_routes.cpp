@@ -91,8 +91,9 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
           [&](const catalog::update_application& one) { admin.update_application(caller, *one.update, policy, done); },
           [&](const catalog::remove_application& one) { admin.remove_application(caller, one.name, done); },
           // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
-          [&](const catalog::set_rollout&) { done({}); }, [&](const catalog::remove_rollout&) { done({}); },
-          change_services, [&](const catalog::put_token& one) { admin.add_token(caller, one.token, done); },
+          [&](const catalog::set_rollout&) { done({}); }, [&](const catalog::record_rollout&) { done({}); },
+          [&](const catalog::remove_rollout&) { done({}); }, change_services,
+          [&](const catalog::put_token& one) { admin.add_token(caller, one.token, done); },
           [&](const catalog::remove_token& one) { admin.remove_token(caller, one.name, done); }},
       wanted);
 }

@@ -99,7 +99,7 @@ json::object live_feed::take_differences(json::array replicas) {
   if (!shown_) {
     shown_ = std::make_shared<const registry::published_state>();
     for (const auto* name :
-         {"problems", "replicas", "nodes", "applications", "servers", "groups", "services", "members"}) {
+         {"problems", "replicas", "nodes", "applications", "servers", "groups", "services", "members", "restarts"}) {
       picture_[name].emplace_object();
     }
   }
@@ -119,10 +119,15 @@ json::object live_feed::take_differences(json::array replicas) {
     edit("applications").replace_all(applications_of(view), {"name"});
   }
 
+  edit("restarts").replace_all(restarts_of(view), {"id"});
   std::set<std::string_view> servers;
   add_changed_ids(servers, before->view.state.servers(), stored.servers());
   add_changed_ids(servers, before->nodes.servers, shown_->nodes.servers);
   add_changed_ids(servers, before->nodes.leaving_servers, shown_->nodes.leaving_servers);
+  observation::for_each_changed(before->nodes.usage, shown_->nodes.usage, [&](auto, const auto* report) {
+    if (report == nullptr) return;
+    for (const auto& [id, usage] : report->value.servers) servers.insert(id);
+  });
   for (const auto id : servers) {
     const auto* server = stored.find_server(id);
     edit("servers").set(text(id), server != nullptr ? json::value(summarise_server(view, server->entry)) : nullptr);

@@ -17,8 +17,8 @@ struct route {
   std::array<std::string_view, 11> parameters{};
 };
 
-constexpr decltype(route::parameters) sync_parameters{"restart", "wait",   "rolling",    "delay",
-                                                      "force",   "stable", "allow-down", "if-tag"};
+constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "rolling", "delay",  "force",
+                                                      "stable",  "allow-down", "if-tag",  "rollout"};
 
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
@@ -73,7 +73,7 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/servers/*/logs", for_admins, read_server_log, {"file", "lines", "cursor"}},
     {"POST", "/api/v1/servers/*/start", for_admins, start_server},
     {"POST", "/api/v1/servers/*/stop", for_admins, stop_server},
-    {"POST", "/api/v1/servers/*/restart", for_admins, restart_server, {"delay"}},
+    {"POST", "/api/v1/servers/*/restart", for_admins, restart_server, {"delay", "stable"}},
     {"POST", "/api/v1/servers/*/enable", for_admins, enable_server},
     {"POST", "/api/v1/servers/*/disable", for_admins, disable_server},
     {"POST", "/api/v1/servers/*/signal", for_admins, signal_server, {"signal"}},
@@ -86,12 +86,18 @@ constexpr auto routes = std::to_array<route>({
     {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout, {"allow-down"}},
     {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout},
     {"GET", "/api/v1/applications/*/versions", for_readers, list_versions},
-    {"GET", "/api/v1/applications/*/rollback", for_admins, describe_rollback, {"version"}},
+    {"GET", "/api/v1/applications/*/rollback", for_admins, describe_rollback, {"version", "start-first"}},
     {"POST",
      "/api/v1/applications/*/rollback",
      {right::admin, route_kind::change, "0.5"},
      roll_back,
-     {"version", "force", "delay", "stable", "allow-down", "if-tag"}},
+     {"version", "force", "delay", "stable", "allow-down", "if-tag", "start-first", "rollout"}},
+    {"GET", "/api/v1/rollouts", for_readers, list_rollouts, {"app", "rollout"}},
+    {"POST",
+     "/api/v1/rollouts/restart",
+     {right::admin, route_kind::change, "0.6"},
+     roll_restart,
+     {"id", "node", "app", "group", "delay", "stable", "allow-down", "rollout"}},
     {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
     {"GET", "/api/v1/templates", for_admins, get_default_templates},
     {"POST", "/api/v1/changes", {right::admin, route_kind::change, "0.4"}, apply_change, sync_parameters},
@@ -179,8 +185,9 @@ route_needs needs_of(const request& asked, std::string_view own_replica) {
     needs.since = "0.3";
   }
   for (const char* name : {"stable", "allow-down", "if-tag"}) {
-    if (target->parameters.contains(name)) needs.since = "0.5";
+    if (target->parameters.contains(name)) needs.since = std::max<std::string_view>(needs.since, "0.5");
   }
+  if (target->parameters.contains("start-first") || target->parameters.contains("rollout")) needs.since = "0.6";
   return needs;
 }
 

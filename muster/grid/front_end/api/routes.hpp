@@ -84,6 +84,8 @@ void handle(const backend& replica, const registry::requester& caller, right gra
 /// token.
 [[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
 
+[[nodiscard]] std::vector<metrics::registry_metrics::server_figures> figures_of_servers(
+    const registry::published_state& state);
 /// How many deployed servers are in each state. The state is "unknown" if no node reports the server.
 [[nodiscard]] std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "muster/base/utf8.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
@@ -128,7 +129,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
                    {"uptime_s", nullptr},      {"restarts", nullptr},       {"last_failure", nullptr},
                    {"check_failure", nullptr}, {"started_at", nullptr},     {"withdrawn", false}};
   out["activation"] = text(server.server->activation.empty() ? "manual" : server.server->activation);
-  out["warning"] = nullptr;
+  for (const char* key : {"warning", "memory_bytes", "cpu_s"}) out[key] = nullptr;
   const auto* reported = asked.state->nodes.servers.find(server.id);
   if (reported == nullptr) return out;
   const auto& status = reported->status;
@@ -141,6 +142,10 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
     out["uptime_s"] = std::max<std::int64_t>(asked.replica.wall_clock_ms() - condition.started_at_ms, 0) / 1000;
   }
   out["restarts"] = std::max(condition.starts, 1U) - 1;
+  if (const auto* usage = asked.state->nodes.usage_of(*reported)) {
+    out["memory_bytes"] = usage->memory_bytes;
+    out["cpu_s"] = static_cast<double>(usage->processor_ms) / 1000;
+  }
   if (const auto& failure = condition.last_failure; !failure.cause.empty()) {
     out["last_failure"] = {{"time", to_time_text(failure.time_ms)},
                            {"cause", text(failure.cause)},
@@ -149,6 +154,21 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   out["withdrawn"] = condition.is_withdrawn;
   out["check_failure"] = text_or_null(condition.check_failure);
   out["warning"] = text_or_null(status.warning.text);
+  return out;
+}
+
+std::vector<metrics::registry_metrics::server_figures> figures_of_servers(const registry::published_state& state) {
+  std::vector<metrics::registry_metrics::server_figures> out;
+  for (const auto& server : state.view.state.servers()) {
+    const auto* reported = state.nodes.servers.find(server.id());
+    if (reported == nullptr) continue;
+    out.push_back({escape_invalid_utf8(server.id()), escape_invalid_utf8(reported->node),
+                   escape_invalid_utf8(server.entry.application), std::max(reported->status.condition.starts, 1U) - 1});
+    if (const auto* usage = state.nodes.usage_of(*reported)) {
+      out.back().memory_bytes = usage->memory_bytes;
+      out.back().processor_seconds = static_cast<double>(usage->processor_ms) / 1000;
+    }
+  }
   return out;
 }
 
@@ -163,14 +183,22 @@ std::map<std::string_view, std::uint64_t> count_servers(const registry::publishe
   return counts;
 }
 
-void list_servers(const call& asked) {
+result<std::vector<std::string>> selected_servers(const call& asked) {
   auto servers = select_by_id(asked);
-  if (!servers) return asked.refuse(servers.error());
+  if (!servers) return fail(servers.error());
   for (const auto& [key, name] : asked.target.parameters) {
-    if (const auto narrowed = narrow(asked, *servers, key, name); !narrowed) return asked.refuse(narrowed.error());
+    if (const auto narrowed = narrow(asked, *servers, key, name); !narrowed) return fail(narrowed.error());
   }
+  std::vector<std::string> ids;
+  for (const auto& [id, server] : *servers) ids.emplace_back(id);
+  return ids;
+}
+
+void list_servers(const call& asked) {
+  const auto ids = selected_servers(asked);
+  if (!ids) return asked.refuse(ids.error());
   json::array out;
-  for (const auto& [id, server] : *servers) out.emplace_back(summarise_server(asked, *server));
+  for (const auto& id : *ids) out.emplace_back(summarise_server(asked, asked.state->view.state.find_server(id)->entry));
   asked.answer(std::move(out));
 }
 
@@ -208,9 +236,9 @@ void stop_server(const call& asked) {
 }
 
 void restart_server(const call& asked) {
-  const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
-  if (!delay) return asked.refuse(delay.error());
-  asked.replica.administration->restart_server(asked.caller, asked.name, *delay, asked.then(answer_summary));
+  const auto policy = rolling_policy_of(asked);
+  if (!policy) return asked.refuse(policy.error());
+  asked.replica.administration->restart_server(asked.caller, asked.name, *policy, asked.then(answer_summary));
 }
 
 void enable_server(const call& asked) {

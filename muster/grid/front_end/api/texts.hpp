@@ -23,7 +23,8 @@ using muster::to_time_text;
 
 /// Whether the answer to a change with this target may take as long as a rollout.
 [[nodiscard]] inline bool waits_for_servers(std::string_view target) {
-  return target.starts_with("/api/v1/applications/") || target.find("wait=true") != std::string_view::npos;
+  return target.starts_with("/api/v1/applications/") || target.starts_with("/api/v1/rollouts/") ||
+         target.find("stable=") != std::string_view::npos || target.find("wait=true") != std::string_view::npos;
 }
 
 /// How long a withdrawn member of a group keeps running before its restart, unless the caller says otherwise.

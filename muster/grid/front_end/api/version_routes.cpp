@@ -6,6 +6,7 @@
 
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/catalog/versions.hpp"
 #include "muster/grid/front_end/api/application_change.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
@@ -32,6 +33,8 @@ struct rollback {
   descriptor::contents expanded{descriptor::expand_application(wanted)};
 
   [[nodiscard]] std::vector<std::string> deleted_data() const {
+    // Each copy stays, or has a successor under its other id.
+    if (descriptor::has_copies(stored->info->descriptor) && descriptor::has_copies(wanted)) return {};
     return descriptor::deleted_data(*stored->owned, expanded);
   }
 
@@ -58,9 +61,12 @@ result<std::uint64_t> chosen_version(const call& asked, const catalog::applicati
 result<rollback> plan_rollback(const call& asked) {
   const auto stored = application_of(asked);
   const auto number = stored ? chosen_version(asked, **stored) : fail(stored.error());
-  auto earlier = number ? catalog::descriptor_of(**stored, *number) : fail(number.error());
-  if (!earlier) return fail(earlier.error());
-  return rollback{*stored, *number, descriptor::with_copies_of((*stored)->info->descriptor, *std::move(earlier))};
+  const auto starts_first = number ? asked.flag("start-first") : fail(number.error());
+  if (!starts_first) return fail(starts_first.error());
+  const auto choice = asked.target.parameters.contains("start-first") ? std::optional{*starts_first} : std::nullopt;
+  auto wanted = catalog::descriptor_for_rollback(**stored, *number, choice);
+  if (!wanted) return fail(wanted.error());
+  return rollback{*stored, *number, *std::move(wanted)};
 }
 
 }  // namespace
@@ -98,6 +104,7 @@ void roll_back(const call& asked) {
     return asked.refuse({errc::conflict, fmt::format("going back to version {} deletes the data of {}; add --force",
                                                      planned->version, registry::join_truncated(lost, ", "))});
   }
+  policy->rollout_kind = catalog::rollout_kind::rollback;
   if (!policy->expected_tag) policy->expected_tag = registry::tag_of(planned->stored);
   asked.replica.administration->sync_application(
       asked.caller, planned->wanted, *policy, [asked, summary = planned->summary()](const auto& outcome) {

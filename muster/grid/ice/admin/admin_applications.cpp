@@ -44,6 +44,7 @@ registry::update_policy policy_of(const Ice::Current& current, registry::restart
   const auto delay = api::parse_delay(wait->second);
   if (!delay) throw IceGrid::DeploymentException{delay.error().message};
   policy.rolling_delay = *delay;
+  if (current.ctx.contains(request_context::rollout)) policy.rollout_id = current.ctx.at(request_context::rollout);
   return policy;
 }
 

@@ -211,9 +211,10 @@ result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor,
 }
 
 result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy, const waiting& wait,
-                                running_rollout rollout) const {
+                                running_rollout rollout, const std::string& rollout_id) const {
   return request_change(*admin_, wait, [&](IceGrid::AdminPrx& admin) {
     auto context = update_context(policy == restarts::allowed ? request_context::restart : request_context::live, wait);
+    if (!rollout_id.empty()) context[request_context::rollout] = rollout_id;
     if (rollout == running_rollout::ended) context[request_context::force] = "1";
     if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor, context);
     admin.syncApplication(descriptor, context);

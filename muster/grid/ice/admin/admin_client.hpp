@@ -66,7 +66,8 @@ class admin_client {
   [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait = {}) const;
   /// Replaces the deployed application that has the same name as `descriptor`.
   [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy,
-                                  const waiting& wait = {}, running_rollout rollout = running_rollout::spared) const;
+                                  const waiting& wait = {}, running_rollout rollout = running_rollout::spared,
+                                  const std::string& rollout_id = {}) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
   /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.

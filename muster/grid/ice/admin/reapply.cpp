@@ -53,7 +53,8 @@ class change_applier {
               [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
               [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); },
               // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
-              [](const catalog::set_rollout&) {}, [](const catalog::remove_rollout&) {},
+              [](const catalog::set_rollout&) {}, [](const catalog::record_rollout&) {},
+              [](const catalog::remove_rollout&) {},
               // The new master finds out about health by itself.
               [](const catalog::change_services&) {}, [](const catalog::put_token&) {},
               [](const catalog::remove_token&) {}},

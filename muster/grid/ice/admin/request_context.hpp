@@ -11,6 +11,8 @@ inline constexpr const char* live = "live";
 inline constexpr const char* restart = "restart";
 /// With `update`: the change waits for its servers. The value is the delay of a rolling update, or else empty.
 inline constexpr const char* wait = "Muster.Wait";
+/// With a `wait` that rolls: see `update_policy::rollout_id`.
+inline constexpr const char* rollout = "Muster.Rollout";
 /// With `update`: the sync may end a running rollout. Release 0.2.0 ignores it, and always lets a sync do that.
 inline constexpr const char* force = "Muster.Force";
 

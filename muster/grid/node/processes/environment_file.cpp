@@ -22,7 +22,7 @@ bool is_offered_in(const std::filesystem::path& folder, const std::filesystem::p
          status.st_uid == ::geteuid() && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
-result<std::vector<std::string>> read_variables(const std::filesystem::path& path) {
+result<grid_node::environment_text> read_variables(const std::filesystem::path& path) {
   const auto file = open_regular_file(path);
   if (!file) return fail(file.error());
   const auto failure = [&](std::string_view reason) {
@@ -34,14 +34,15 @@ result<std::vector<std::string>> read_variables(const std::filesystem::path& pat
   if (size < 0) return failure(system_message(errno));
   text.resize(static_cast<std::size_t>(size));
   auto variables = grid_node::parse_environment_text(text);
+  if (variables && !variables->warning.empty()) variables->warning.insert(0, path.string() + ": ");
   return variables ? std::move(variables) : failure(variables.error().message);
 }
 
 }  // namespace
 
-result<std::vector<std::string>> read_environment_file(const descriptor::server_plan& plan,
-                                                       const std::optional<account>& user,
-                                                       const std::filesystem::path& shared_folder) {
+result<grid_node::environment_text> read_environment_file(const descriptor::server_plan& plan,
+                                                          const std::optional<account>& user,
+                                                          const std::filesystem::path& shared_folder) {
   const auto name = descriptor::properties_of(plan)(descriptor::environment_file_property);
   if (name.empty()) return {};
   const auto path = std::filesystem::path{plan.working_directory} / name;

@@ -113,6 +113,13 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
   return store_marker(disabled, server, !is_enabled);
 }
 
+result<void> node_directory::check_writing() const {
+  const file_descriptor file{::openat(servers.fd(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)};
+  if (file && ::write(file.get(), "\n", 1) == 1 && ::fdatasync(file.get()) == 0) return {};
+  if (errno == EOPNOTSUPP) return {};  // the file system has no unnamed files
+  return servers.failure("write in", "");
+}
+
 result<void> node_directory::store_drained(bool is_drained) const { return store_marker(state, "drained", is_drained); }
 
 result<void> node_directory::store_grid(const bytes& content) const {

@@ -28,6 +28,8 @@ struct node_directory {
 
   /// Stores whether the server is enabled. Returns after the change is synced to disk.
   [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
+  /// Writes a byte that leaves no trace. Fails with `storage_full` or `io_error` if the disk is to blame.
+  [[nodiscard]] result<void> check_writing() const;
   [[nodiscard]] result<void> store_drained(bool is_drained) const;
   /// The file `muster/grid` has an encoded `known_grid`.
   [[nodiscard]] result<void> store_grid(const bytes& content) const;

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "muster/grid/node/processes/environment.hpp"
+#include "muster/grid/node/processes/output_file.hpp"
 #include "muster/grid/node/processes/output_journal.hpp"
 #include "muster/grid/node/processes/spawn.hpp"
 #include "muster/os/clock.hpp"
@@ -27,6 +28,8 @@ namespace muster::os {
 namespace {
 
 constexpr int copier_patience_ms = 3000;
+/// How often the copier looks for deleted files of programs that write nothing.
+constexpr std::chrono::milliseconds reopen_interval{1000};
 /// A program can enlarge its pipe to this size, so one read empties any pipe.
 constexpr std::size_t pipe_bytes_max = std::size_t{1} << 20U;
 
@@ -96,8 +99,9 @@ class copier_loop {
  public:
   void run() {
     while (watched_.size() > 1 || watched_.front().fd >= 0) {
+      reopen_if_due();
       // The kernel looks at the socket first. So the pipes show all that was written before a request.
-      if (::poll(watched_.data(), watched_.size(), /*timeout=*/-1) <= 0) continue;
+      if (::poll(watched_.data(), watched_.size(), reopen_interval.count()) <= 0) continue;
       // Standard output comes first, because an error is more often the last thing that a program writes.
       for (std::size_t index = 1; index < watched_.size(); ++index) {
         if (watched_[index].revents != 0 && !copy(index)) remove(index--);
@@ -111,14 +115,33 @@ class copier_loop {
     file_descriptor file;
     std::shared_ptr<output_journal> journal;  ///< may be null
     std::string_view stream;
+    std::filesystem::path path;  ///< of `file`
+
+    void reopen_if_gone() {
+      if (journal) journal->reopen_if_gone();
+      struct stat model {};
+      if (path.empty() || is_at(path, file) || ::fstat(file.get(), &model) != 0) return;
+      if (auto fresh = open_output_file(path, model)) {
+        file = std::move(fresh);
+      } else if (model.st_nlink == 0) {
+        std::ignore = ::ftruncate(file.get(), 0);  // nothing else limits a deleted file
+      }
+    }
   };
+
+  void reopen_if_due() {
+    if (now() < reopen_at_) return;
+    reopen_at_ = now() + reopen_interval;
+    for (auto& one : targets_) one.reopen_if_gone();
+  }
 
   /// Returns false at the end of the pipe. What the disk refuses is dropped, so that a full disk stops no program.
   bool copy(std::size_t index) {
     const auto size = ::read(watched_[index].fd, buffer_->data(), buffer_->size());
     if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
     const byte_view content{buffer_->data(), static_cast<std::size_t>(size)};
-    const auto& [file, journal, stream] = targets_[index];
+    targets_[index].reopen_if_gone();
+    const auto& [file, journal, stream, path] = targets_[index];
     std::ignore = write_all(file.get(), content, "output");
     if (journal) {
       journal->append(stream, {reinterpret_cast<const char*>(content.data()), content.size()}, wall_clock_ms());
@@ -152,14 +175,17 @@ class copier_loop {
       stream_fds stream{};
       std::memcpy(stream.data(), CMSG_DATA(header), sizeof stream);
       watched_.push_back({stream[0], POLLIN, 0});
+      std::error_code ignored;
       targets_.push_back({file_descriptor{stream[1]}, journal_for(request.journal, stream[1]),
-                          request.journal.is_error_output ? "stderr" : "stdout"});
+                          request.journal.is_error_output ? "stderr" : "stdout",
+                          std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", stream[1]), ignored)});
     }
     return ::send(socket, "", 1, MSG_NOSIGNAL) == 1;
   }
 
   using buffer = std::array<std::uint8_t, pipe_bytes_max>;
 
+  instant reopen_at_{};
   std::vector<pollfd> watched_{{STDOUT_FILENO, POLLIN, 0}};  ///< the socket, and then the pipes
   std::vector<target> targets_ = std::vector<target>(1);     ///< at the index of their pipes
   const std::unique_ptr<buffer> buffer_{std::make_unique_for_overwrite<buffer>()};

@@ -11,7 +11,7 @@
 
 #include "muster/base/time_text.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
-#include "muster/grid/node/processes/directory.hpp"
+#include "muster/grid/node/processes/output_file.hpp"
 #include "muster/grid/node/protocol/journal_format.hpp"
 
 namespace muster::os {
@@ -37,17 +37,20 @@ output_journal::output_journal(std::filesystem::path path, std::uint64_t bytes_m
 }
 
 void output_journal::open() {
-  const auto folder = directory::open_or_make(path_.parent_path());
-  auto file = folder ? folder->open_file(path_.filename(), O_RDWR | O_CREAT | O_APPEND) : file_descriptor{};
-  // A hard link may lead to another user's file.
+  auto file = open_output_file(path_, model_);
   struct stat status {};
-  if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) return;
-  ::fchmod(file.get(), model_.st_mode & ACCESSPERMS);
-  std::ignore = ::fchown(file.get(), model_.st_uid, model_.st_gid);
+  if (!file || ::fstat(file.get(), &status) != 0) return;
   char last = '\n';
   if (status.st_size != 0) std::ignore = ::pread(file.get(), &last, 1, status.st_size - 1);
   open_line_of_ = last != '\n' ? std::optional<std::string>{""} : std::nullopt;
   file_ = std::move(file);
+}
+
+void output_journal::reopen_if_gone() {
+  if (!file_ || is_at(path_, file_)) return;
+  file_ = {};
+  for (auto& [name, state] : streams_) state.is_within_line = false;
+  open();
 }
 
 void output_journal::rotate() {

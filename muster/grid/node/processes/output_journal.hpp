@@ -25,6 +25,8 @@ class output_journal {
 
   /// Drops what the disk refuses. `stream` is `stdout` or `stderr`.
   void append(std::string_view stream, std::string_view text, std::int64_t time_ms);
+  /// Makes a new file if an operator has deleted or moved the open one.
+  void reopen_if_gone();
   [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
 
  private:

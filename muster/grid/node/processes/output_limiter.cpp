@@ -1,4 +1,5 @@
 #include "muster/grid/node/processes/output_limiter.hpp"
+#include "muster/grid/node/processes/output_file.hpp"
 
 #include <fcntl.h>
 #include <sys/sendfile.h>
@@ -35,7 +36,45 @@ output_limiter::output_limiter(std::string output_directory, const directory& se
   strand_.post([this] { look(); });
 }
 
+void output_limiter::follow(const std::string& server) {
+  strand_.post([this, server] {
+    const auto logs = directory::open_or_make(output_directory_);
+    for (const auto& name : {server + ".out", server + ".err"}) {
+      auto file = logs ? logs->open_file(name, O_RDWR) : file_descriptor{};
+      struct stat status {};
+      if (!file || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) continue;
+      held_[name] = {std::move(file)};
+    }
+  });
+}
+
+void output_limiter::forget(const std::string& server) {
+  strand_.post([this, server] {
+    for (const auto& name : {server + ".out", server + ".err"}) {
+      if (const auto held = held_.extract(name)) bring_back(name, held.mapped());
+    }
+  });
+}
+
+void output_limiter::bring_back(const std::string& name, held_file& held) const {
+  const auto path = std::filesystem::path{output_directory_} / name;
+  struct stat status {};
+  if (is_at(path, held.file) || ::fstat(held.file.get(), &status) != 0) return held.size_when_gone.reset();
+  const off_t start = std::min(held.size_when_gone.value_or(status.st_size), status.st_size);
+  // `sendfile` cannot append.
+  if (const auto fresh = open_output_file(path, status); fresh && start < status.st_size) {
+    ::fcntl(fresh.get(), F_SETFL, 0);
+    ::lseek(fresh.get(), 0, SEEK_END);
+    copy_until_end(held.file.get(), start, fresh.get(), 2 * bytes_max_);
+  }
+  // A moved file keeps what it had.
+  const off_t kept = status.st_nlink == 0 ? 0 : start;
+  if (kept < status.st_size) std::ignore = ::ftruncate(held.file.get(), kept);
+  held.size_when_gone = kept;
+}
+
 void output_limiter::look() {
+  for (auto& [name, held] : held_) bring_back(name, held);
   bool is_busy = false;
   // An operator may have moved the directory away, so it is opened each time.
   if (const auto logs = directory::open_or_make(output_directory_)) {

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 
 #include "muster/grid/node/processes/directory.hpp"
@@ -18,7 +20,18 @@ class output_limiter {
   output_limiter(std::string output_directory, const directory& servers, std::uint64_t bytes_max,
                  std::function<void(const error&)> on_loss);
 
+  /// A server with Ice keeps writing to its files after an operator has deleted or moved them. Between these two calls,
+  /// the limiter moves that output to new files under the old names.
+  void follow(const std::string& server);
+  void forget(const std::string& server);
+
  private:
+  struct held_file {
+    file_descriptor file;
+    std::optional<off_t> size_when_gone{};
+  };
+
+  void bring_back(const std::string& name, held_file& held) const;
   void look();
   /// Returns whether the file was too large.
   bool limit(const directory& logs, const std::string& name) const;
@@ -27,6 +40,7 @@ class output_limiter {
   const directory& servers_;
   const std::uint64_t bytes_max_;
   const std::function<void(const error&)> on_loss_;
+  std::map<std::string, held_file> held_;  ///< by name; it belongs to the strand
   strand strand_{{.name = "output"}};
 };
 

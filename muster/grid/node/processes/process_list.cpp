@@ -33,8 +33,13 @@ std::optional<listed_process> parse_process(const std::string& stat_line) {
   char state{};
   std::string skipped;
   fields >> state >> listed.parent >> listed.group;
-  for (int number = 6; number < 20; ++number) fields >> skipped;
+  for (int number = 6; number < 14; ++number) fields >> skipped;
+  for (int number = 14; number < 18; ++number) {
+    if (std::uint64_t ticks = 0; fields >> ticks) listed.processor_ticks += ticks;
+  }
+  fields >> skipped >> skipped;
   if (!(fields >> listed.thread_count >> skipped >> listed.start_ticks)) return std::nullopt;
+  fields >> skipped >> listed.resident_pages;
   // A process whose first thread has ended looks like a zombie while its other threads run.
   listed.has_ended = (state == 'Z' || state == 'X') && listed.thread_count <= 1;
   return listed;

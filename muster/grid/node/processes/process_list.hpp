@@ -26,8 +26,10 @@ struct listed_process {
   std::string name{};  ///< the first 15 bytes of its program's file name
   std::uint64_t start_ticks{};
   std::size_t thread_count{};
-  bool has_ended{false};  ///< it is a zombie
-  std::uint64_t mark{};   ///< see process_mark.hpp; only `list_processes` reads it
+  bool has_ended{false};            ///< it is a zombie
+  std::uint64_t mark{};             ///< see process_mark.hpp; only `list_processes` reads it
+  std::uint64_t processor_ticks{};  ///< with those of the children that it has waited for
+  std::uint64_t resident_pages{};
 
   [[nodiscard]] process_id id() const { return {start_ticks, pid}; }
 };

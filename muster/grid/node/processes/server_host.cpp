@@ -8,6 +8,7 @@
 #include <set>
 
 #include "muster/base/invariant.hpp"
+#include "muster/base/overloaded.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/processes/job_queues.hpp"
@@ -18,6 +19,7 @@
 #include "muster/grid/node/processes/process_mark.hpp"
 #include "muster/grid/node/processes/process_records.hpp"
 #include "muster/grid/node/processes/process_table.hpp"
+#include "muster/grid/node/processes/process_usage.hpp"
 #include "muster/grid/node/processes/server_files.hpp"
 #include "muster/grid/node/processes/server_launcher.hpp"
 #include "muster/grid/node/processes/signal_names.hpp"
@@ -32,6 +34,7 @@ constexpr const char* process_lane = "processes";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
 std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
+std::string lane_of(const grid_node::check_spawn& action) { return "check as " + action.plan->user; }
 std::string lane_of(const grid_node::erase_data&) { return "erase"; }
 std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
 std::string lane_of(const grid_node::store_drained&) { return "sync"; }
@@ -102,17 +105,19 @@ class server_host::parts {
   }
 
   void stop() {
-    limiter_.reset();
     files_.cancel_emptying();
     processes_.stop();
     jobs_.stop();
+    limiter_.reset();
     sweeper_.reset();
   }
 
   void perform(grid_node::host_action action) {
-    const std::string server = action.server;
+    // A check that hangs in a file must not hold up the server's signals.
+    const bool is_check = std::holds_alternative<grid_node::check_spawn>(action.content);
+    const std::string queue = is_check ? "/check/" + action.server : action.server;
     std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
-    jobs_.post(server, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
+    jobs_.post(queue, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
   }
 
   void store(grid_node::adoption_record record) {
@@ -161,6 +166,7 @@ class server_host::parts {
         records_.remove(id);
         continue;
       }
+      if (limiter_) limiter_->follow(id);
       by_id[id].pid = family->watched().pid();
       by_id[id].deactivation_timeout_s = family->server().deactivation_timeout_s;
       if (auto added = processes_.add(id, *std::move(family)); !added) return added;
@@ -197,8 +203,14 @@ class server_host::parts {
                             !std::holds_alternative<grid_node::store_plans>(action.content) &&
                             !std::holds_alternative<grid_node::store_revocations>(action.content);
     auto outcome = has_server ? check_file_name(action.server) : result<void>{};
-    if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
+    const overloaded carry_out{[&](const grid_node::spawn_process& content) {
+                                 return start_process(action.server, content).map([&](std::string warning) {
+                                   done.warning = std::move(warning);
+                                 });
+                               },
+                               [&](const auto& content) { return run(action.server, content); }};
+    if (outcome) outcome = std::visit(carry_out, action.content);
     if (!outcome) {
       done.failure = outcome.error();
     } else if (std::holds_alternative<grid_node::spawn_process>(action.content) ||
@@ -267,17 +279,28 @@ class server_host::parts {
     return {};
   }
 
-  result<void> run(const std::string& server, const grid_node::spawn_process& action) {
+  [[nodiscard]] result<void> run(const std::string& server, const grid_node::check_spawn& action) const {
+    auto written = node_.check_writing();
+    if (!written && (action.needs_room || written.error().code != errc::storage_full)) return written;
+    const auto user = account_for(action.plan->user, allows_root_);
+    if (!user) return fail(user.error());
+    // Only the installation makes the server's own folder, and gives it to its user.
+    if (action.needs_room && action.plan->working_directory.starts_with(node_.servers.path_of(server))) return {};
+    return launcher_.check_paths(*action.plan, *user);
+  }
+
+  /// Returns `action_done::warning`.
+  result<std::string> start_process(const std::string& server, const grid_node::spawn_process& action) {
     const descriptor::server_plan& plan = *action.plan;
     MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
     if (const auto* running = processes_.find(server)) {
       return fail(errc::conflict, "the server's process {} is still running", running->watched().pid());
     }
-    if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return checked;
-    if (auto checked = check_fixed_port(plan); !checked) return checked;
+    if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return fail(checked.error());
+    if (auto checked = check_fixed_port(plan); !checked) return fail(checked.error());
     const auto user = account_for(plan.user, allows_root_);
     if (!user) return fail(user.error());
-    if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
+    if (auto prepared = files_.prepare_start(plan, *user); !prepared) return fail(prepared.error());
 
     const bool needs_port = descriptor::read_program_traits(descriptor::properties_of(plan)).has_chosen_port;
     const auto port = needs_port ? starts_.choose_port(server) : result<std::uint16_t>{};
@@ -296,10 +319,11 @@ class server_host::parts {
     });
     if (outcome) {
       records_.write(server, child->pid, plan.deactivation_timeout_s);
+      if (limiter_) limiter_->follow(server);
     } else {
       ::killpg(child->pid, SIGKILL);
     }
-    return outcome;
+    return outcome.map([&] { return child->warning; });
   }
 
   std::string failure_hint(const descriptor::server_plan& plan, const spawned_process& child) const {
@@ -325,6 +349,7 @@ class server_host::parts {
     const auto status = family->exit_status();
     if (progress == all_ended) {
       processes_.remove(server);
+      if (limiter_) limiter_->forget(server);
       records_.remove(server);
     } else {
       follow(server, *family);
@@ -392,6 +417,12 @@ void server_host::after_queued(const std::string& server, std::function<void()> 
 }
 
 void server_host::perform(grid_node::host_action action) { parts_->perform(std::move(action)); }
+void server_host::measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done) {
+  after_queued("/usage", [&servers = files().servers, wanted = std::move(wanted), done = std::move(done)] {
+    done(measure_usage(wanted, servers));
+  });
+}
+
 void server_host::stop() { parts_->stop(); }
 
 }  // namespace muster::os

@@ -10,6 +10,7 @@
 #include "muster/grid/node/host.hpp"
 #include "muster/grid/node/processes/node_directory.hpp"
 #include "muster/grid/node/processes/script_runner.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 
 namespace muster::os {
 
@@ -72,6 +73,9 @@ class server_host {
   void store(grid_node::adoption_record record);
   /// Calls `work` when all that is queued for the server is done. It must not block.
   void after_queued(const std::string& server, std::function<void()> work);
+
+  /// Calls `done` with the result of `measure_usage`.
+  void measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done);
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
   /// running, and the next `open` finds them. The destructor calls `stop`, too. Never call `stop` from a callback.

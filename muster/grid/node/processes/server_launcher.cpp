@@ -41,8 +41,8 @@ server_launcher::server_launcher(options settings) : settings_{std::move(setting
 
 result<void> server_launcher::check_open_file_limit(std::size_t running_servers) const {
   // The node holds one file descriptor for each running server. To stop the server it needs a second one, for the
-  // connection to the server's `Ice::Process` object.
-  constexpr std::size_t files_per_server = 2;
+  // connection to the server's `Ice::Process` object. The `output_limiter` holds two more.
+  const std::size_t files_per_server = settings_.output_bytes_max != 0 && !settings_.output_directory.empty() ? 4 : 2;
   constexpr std::size_t files_reserved = 64;
   if ((running_servers + 1) * files_per_server + files_reserved <= node_file_limit_) return {};
   return fail(errc::limit_exceeded,
@@ -110,9 +110,9 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
   using enum environment::values;
   const auto inherited =
       uses_ice ? environment_.without_tokens() : environment_of_program(user, plan.working_directory);
-  const auto variables =
-      inherited.with_changes(*from_file, literal).with_changes(plan.environment, uses_ice ? expanded : literal);
-  return spawn({
+  const auto variables = inherited.with_changes(from_file->variables, literal)
+                             .with_changes(plan.environment, uses_ice ? expanded : literal);
+  auto child = spawn({
       .paths = variables.paths_for(plan.executable),
       .arguments = std::move(arguments),
       .variables = variables.entries(),
@@ -125,6 +125,8 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .mark = mark,
       .configuration = configuration,
   });
+  if (child) child->warning = from_file->warning;
+  return child;
 }
 
 result<spawned_process> server_launcher::launch_command(const std::vector<std::string>& command,
@@ -152,8 +154,10 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
   const auto from_file = read_environment_file(plan, user, settings_.environment_folder);
   if (!from_file) return fail(from_file.error());
   using enum environment::values;
-  const auto paths =
-      environment_.with_changes(*from_file, literal).with_changes(plan.environment, literal).paths_for(plan.executable);
+  const bool uses_ice = descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+  const auto paths = environment_.with_changes(from_file->variables, literal)
+                         .with_changes(plan.environment, uses_ice ? expanded : literal)
+                         .paths_for(plan.executable);
   const auto as_user = user ? fmt::format(" as the user '{}'", user->name) : "";
   std::optional<file_user_guard> guard;
   if (user) guard.emplace(*user);
@@ -167,7 +171,7 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
   for (const auto& path : paths) {
     if (::stat((folder / path).c_str(), &status) != 0) {
       if (paths.size() == 1) reason = errno;
-    } else if (S_ISREG(status.st_mode) && (status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0) {
+    } else if (S_ISREG(status.st_mode) && ::faccessat(AT_FDCWD, (folder / path).c_str(), X_OK, AT_EACCESS) == 0) {
       return {};
     } else {
       reason = EACCES;

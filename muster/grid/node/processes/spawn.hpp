@@ -34,6 +34,7 @@ struct spawn_request {
 struct spawned_process {
   pid_t pid{};
   bool can_read_configuration{true};  ///< see `spawn_request::configuration`
+  std::string warning{};              ///< for the caller to fill in
 };
 
 /// Starts a process and returns when its exec has succeeded. The process has a process group of its own, no controlling

@@ -71,4 +71,24 @@ struct check_warning {
   friend bool operator==(const check_warning&, const check_warning&) = default;
 };
 
+/// The ends of a server's processes that no command or plan has asked for.
+struct unplanned_ends {
+  std::uint32_t count{0};  ///< as far as this process of the node knows
+  std::int64_t last_time_ms{0};
+  std::string last_cause{};  ///< "exit code 3", "signal SIGKILL"
+
+  void add(std::int64_t time_ms, const std::string& cause) { *this = {count + 1, time_ms, cause}; }
+
+  friend bool operator==(const unplanned_ends&, const unplanned_ends&) = default;
+};
+
+/// What all processes of a server's present start use together.
+struct server_usage {
+  std::int32_t pid{0};            ///< the server's process when this was measured
+  std::uint64_t memory_bytes{0};  ///< resident
+  std::uint64_t processor_ms{0};
+
+  friend bool operator==(const server_usage&, const server_usage&) = default;
+};
+
 }  // namespace muster::node_protocol

@@ -30,6 +30,7 @@ class message_writer : public record_writer<message_writer> {
   void put(const server_condition& /*sent at the end of its report*/) {}
   void put(const chosen_port& /*sent at the end of its report*/) {}
   void put(const check_warning& /*sent at the end of its report*/) {}
+  void put(const unplanned_ends& /*sent at the end of its report*/) {}
   void put(const replica_status& status) {
     put(status.is_master);
     put(status.log_position);
@@ -61,6 +62,9 @@ class message_writer : public record_writer<message_writer> {
     if (!message.has_warnings) return;
     put(message.has_warnings);
     for (const auto& server : message.servers) put(server.warning.text);
+    if (!message.has_ends) return;
+    put(message.has_ends);
+    for (const auto& server : message.servers) put<unplanned_ends>(server.ends);
   }
 };
 
@@ -104,6 +108,7 @@ class message_reader : public record_reader<message_reader> {
   void get(server_condition& /*sent at the end of its report*/) {}
   void get(chosen_port& /*sent at the end of its report*/) {}
   void get(check_warning& /*sent at the end of its report*/) {}
+  void get(unplanned_ends& /*sent at the end of its report*/) {}
   void get(replica_status& status) {
     get(status.is_master);
     get(status.log_position);
@@ -134,6 +139,10 @@ class message_reader : public record_reader<message_reader> {
     get(message.has_warnings);
     require(message.has_warnings);
     for (auto& server : message.servers) get(server.warning.text);
+    if (in_.at_end()) return;
+    get(message.has_ends);
+    require(message.has_ends);
+    for (auto& server : message.servers) get<unplanned_ends>(server.ends);
   }
 };
 

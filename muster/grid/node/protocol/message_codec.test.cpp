@@ -171,6 +171,16 @@ TEST(wire, version_8_has_the_names_of_kept_servers) {
   EXPECT_EQ(decode_known_grid(encode_known_grid(stored)), stored);
 }
 
+TEST(wire, version_8_has_usage_and_unplanned_ends) {
+  EXPECT_EQ(encode(usage_report{{{"s", {2, 3, 4}}}}), tests::golden("nodes-8")["usage_report"]);
+  report sent{{{.id = "s", .ends = {2, 3, "c"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
+  auto expected = encode(sent);
+  for (const int byte : {1, 2, 3, 1, int{'c'}}) expected.push_back(static_cast<std::uint8_t>(byte));
+  sent.has_ends = true;
+  EXPECT_EQ(encode(sent), expected);
+  EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},

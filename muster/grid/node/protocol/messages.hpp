@@ -47,6 +47,9 @@ inline constexpr std::uint32_t version_with_environment_files = 7;
 inline constexpr std::uint32_t version_with_kept_names = 8;
 /// From this version on, an agent understands `agents::standing`.
 inline constexpr std::uint32_t version_with_standing = 8;
+/// From this version on, reports carry `unplanned_ends`, and a node sends its `usage_report`.
+inline constexpr std::uint32_t version_with_usage = 8;
+inline constexpr std::uint32_t version_with_start_checks = 8;
 
 /// A node finds a replica of its grid within this time after that has begun to serve. So a starting replica awaits its
 /// nodes for as long, before it answers for them or is promoted.
@@ -136,6 +139,7 @@ struct server_status {
   server_condition condition{};            ///< see `report::node`
   chosen_port port{};                      ///< see `report::runs_programs`
   check_warning warning{};                 ///< see `report::has_warnings`
+  unplanned_ends ends{};                   ///< see `report::has_ends`
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -164,6 +168,8 @@ struct report {
   std::optional<bool> runs_programs{};
   /// Only with `version_with_warnings`. If it is true, it follows the ports, and each server's `warning` follows it.
   bool has_warnings{false};
+  /// Only with `version_with_usage`. If it is true, it follows the warnings, and each server's `ends` follow it.
+  bool has_ends{false};
 };
 
 /// The answer to `ping`.
@@ -245,8 +251,13 @@ struct revocation_list {
   trust::revocations entries{};
 };
 
+/// Of all running servers, by their ids. Each replaces the last one. Needs `version_with_usage`.
+struct usage_report {
+  std::map<std::string, server_usage> servers{};
+};
+
 using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint,
-                                missing_changes, revocation_list>;
+                                missing_changes, revocation_list, usage_report>;
 
 // --- From a replica to a node ---
 
@@ -392,9 +403,15 @@ struct prove_server {
   std::string server{};
 };
 
-using command =
-    std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server, register_adapter,
-                 register_process, ping_node, shut_down_node, inspect, drain_node, withdraw_server, prove_server>;
+/// Fails if the node can tell that a start with this plan would fail. It changes nothing, and the node need not have
+/// the server yet. Needs `version_with_start_checks`.
+struct check_start {
+  descriptor::server_plan plan{};
+};
+
+using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
+                             register_adapter, register_process, ping_node, shut_down_node, inspect, drain_node,
+                             withdraw_server, prove_server, check_start>;
 
 /// The node answers each request with one `reply`.
 struct request {

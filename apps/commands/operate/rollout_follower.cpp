@@ -1,0 +1,91 @@
+#include "apps/commands/operate/rollout_follower.hpp"
+
+#include <algorithm>
+#include <thread>
+
+#include "apps/commands/operate/interrupt_notice.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/views.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/base/control_characters.hpp"
+#include "muster/base/shell_word.hpp"
+#include "muster/grid/registry/release.hpp"
+#include "muster/os/clock.hpp"
+#include "muster/os/entropy.hpp"
+
+namespace muster::apps::operate {
+namespace {
+
+/// How long the command waits for a master that drives its rollout.
+constexpr std::chrono::seconds successor_patience{60};
+
+}  // namespace
+
+std::string new_rollout_id(const result<json::value>& replicas) {
+  const auto is_master = [](const json::value& one) { return field(one, "role") == "master"; };
+  const auto is_new = [](const json::value& one) {
+    return registry::is_at_least(field(one, "version"), registry::release_with_rollout_log);
+  };
+  if (!replicas || std::ranges::none_of(replicas->as_array(), is_master)) return {};
+  return std::ranges::all_of(replicas->as_array(), is_new) ? os::random_uuid().str() : "";
+}
+
+result<void> rollout_follower::await(const std::function<result<void>()>& request) {
+  const interrupt_notice notice{
+      fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}\n",
+                  subject_.is_restart ? "end it" : "take it back", printable(shell_word(subject_.application)))};
+  auto answer = request();
+  if (answer || id().empty()) return answer;
+  answer = follow(answer.error());
+  show_progress({});
+  return answer;
+}
+
+result<void> rollout_follower::follow(const error& refusal) {
+  std::optional<api_client> master;
+  bool has_waited = false;
+  for (auto deadline = os::now() + successor_patience; os::now() < deadline;) {
+    if (!master) master.emplace(properties_, ice::admin_client::purpose::for_writing);
+    const auto found = master->call("GET", {"rollouts"}, {{"rollout", id()}, {"at", "master"}});
+    if (found && found->as_array().empty()) {
+      return record_.is_null() ? fail(refusal) : fail(errc::conflict, "the master no longer has this rollout");
+    }
+    if (found) record_ = found->at(0);
+    if (found && field(record_, "state") != "running") {
+      const bool is_own_answer =
+          !has_waited && refusal.code != errc::outcome_unknown && field(record_, "taken_over") != "true";
+      return is_own_answer ? fail(refusal) : outcome();
+    }
+    if (!std::exchange(has_waited, true)) {
+      print_warning(subject_.program, "the master has not finished the rollout; waiting for it, or for its successor");
+    }
+    if (found && field(record_, "running") == "true") {
+      deadline = os::now() + successor_patience;
+      show_progress(printable(rollout_text(record_)) + " ...");
+    } else {
+      master.reset();
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because it polls another process
+  }
+  return fail(
+      errc::outcome_unknown,
+      "no master has gone on with the rollout within {} s; the next one does that by itself, see `muster status`",
+      successor_patience.count());
+}
+
+result<void> rollout_follower::outcome() const {
+  const auto state = field(record_, "state");
+  const auto failure = printable(field(record_, "failure"));
+  if (state == "failed") return fail(errc::conflict, "the rollout has failed, because {}", failure);
+  if (state != "complete") {
+    return fail(errc::conflict, "the rollout is interrupted until `muster app resume` or `undo`{}{}",
+                failure.empty() ? "" : ": ", failure);
+  }
+  if (const auto left_out = left_out_text(record_); !left_out.empty() && !subject_.is_restart) {
+    print_warning(subject_.program,
+                  fmt::format("these servers get the change when their nodes are back: {}", left_out));
+  }
+  return {};
+}
+
+}  // namespace muster::apps::operate

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "apps/commands/operate/api_client.hpp"
+
+namespace muster::apps::operate {
+
+/// An id for the parameter `rollout`. `replicas` is the master's list of them. The id is empty without a master, or if
+/// a replica is too old to let another master go on with a rollout.
+[[nodiscard]] std::string new_rollout_id(const result<json::value>& replicas);
+
+/// Waits for the end of a rollout, at whichever master drives it.
+class rollout_follower {
+ public:
+  struct subject {
+    std::string program;  ///< the command, for messages
+    std::string application;
+    std::string id;  ///< if it is empty, the command cannot follow
+    bool is_restart{false};
+  };
+
+  /// `properties` lead to the grid.
+  rollout_follower(pairs properties, subject rollout)
+      : properties_{std::move(properties)}, subject_{std::move(rollout)} {}
+
+  /// Calls `request`, which asks the master for the rollout and waits. If that fails while the rollout goes on, it
+  /// connects again, and returns the rollout's own outcome.
+  [[nodiscard]] result<void> await(const std::function<result<void>()>& request);
+
+  [[nodiscard]] const std::string& id() const noexcept { return subject_.id; }
+  /// After a request that has failed: the rollout as `/api/v1/rollouts` has last shown it, or null. The connection of
+  /// that request may be of no further use.
+  [[nodiscard]] const json::value& record() const noexcept { return record_; }
+
+ private:
+  [[nodiscard]] result<void> follow(const error& refusal);
+  [[nodiscard]] result<void> outcome() const;
+
+  const pairs properties_;
+  const subject subject_;
+  json::value record_;
+};
+
+}  // namespace muster::apps::operate

@@ -1,0 +1,100 @@
+#include "apps/commands/run/kept_options.hpp"
+
+#include <algorithm>
+
+#include "muster/config/number_text.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// Undoes the escapes that keep a descriptor's variables out of a text.
+std::string from_literal(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    out += text[i];
+    const auto next = text.find_first_not_of('$', i);
+    if (text.substr(i).starts_with("$$") && next != text.npos && text[next] == '{') ++i;
+  }
+  return out;
+}
+
+/// The options for which `template_of` gives this program.
+config::deploy_program options_of(const program_application& deployed) {
+  const auto& program = deployed.program;
+  const auto property = [&](std::string_view name) {
+    const auto found = std::ranges::find(program.properties, name, &std::pair<std::string, std::string>::first);
+    return found != program.properties.end() ? from_literal(found->second) : "";
+  };
+  config::deploy_program out{
+      .name = deployed.name,
+      .command = {from_literal(program.exe)},
+      .port = static_cast<int>(config::parse_integer(property("Muster.Service.Port")).value_or(0)),
+      .check = property("Muster.Check.Implied") == "0" ? "none" : property("Muster.Check"),
+      .grace = property("Muster.Check.Grace"),
+      .environment_file = property(descriptor::environment_file_property),
+      .directory = from_literal(program.pwd),
+      .user = from_literal(program.user),
+      .stop_signal = property("Muster.StopSignal"),
+      .stop_timeout = program.deactivation_timeout.empty() ? "" : program.deactivation_timeout + "s",
+      .restarts_failing = property("Muster.Check.Restart") == "1",
+      .is_on_demand = program.activation == "on-demand"};
+  std::ranges::transform(program.options, std::back_inserter(out.command), from_literal);
+  std::ranges::transform(program.environment, std::back_inserter(out.environment), from_literal);
+  if (out.port != 0 && !out.environment.empty()) out.environment.erase(out.environment.begin());  // it is PORT
+  if (const auto tags = property("Muster.Service.Tags"); !tags.empty()) out.tags = {tags};
+  return out;
+}
+
+std::vector<std::string> merge_variables(std::vector<std::string> deployed, const std::vector<std::string>& named) {
+  for (const auto& variable : named) {
+    const auto is_same = [name = variable.substr(0, variable.find('=') + 1)](const std::string& other) {
+      return other.starts_with(name);
+    };
+    if (std::ranges::none_of(deployed, is_same)) deployed.push_back(variable);
+    std::ranges::replace_if(deployed, is_same, variable);
+  }
+  return deployed;
+}
+
+std::vector<std::string> merge_tags(std::vector<std::string> deployed, const std::vector<std::string>& named) {
+  for (const auto& tag : named) {
+    if (fmt::format(",{},", fmt::join(deployed, ",")).find(',' + tag + ',') == std::string::npos) {
+      deployed.push_back(tag);
+    }
+  }
+  return deployed;
+}
+
+}  // namespace
+
+result<config::deploy_program> with_kept_options(config::deploy_program line, const grid_survey& found) {
+  if (!found.deployed) return line;
+  const auto old = options_of(*found.deployed);
+  if (const auto again = template_of(old); !again || *again != found.deployed->program) {
+    return fail(errc::invalid_argument,
+                "--keep: '{}' has settings that no option of this command gives; deploy it once with all options",
+                line.name);
+  }
+  if (old.port != 0 && line.port != 0 && line.port != old.port) {
+    return fail(errc::invalid_argument, "--keep cannot tell where the port {} is used; give all options again",
+                old.port);
+  }
+  using options = config::deploy_program;
+  for (const auto text : {&options::check, &options::grace, &options::environment_file, &options::directory,
+                          &options::user, &options::stop_signal, &options::stop_timeout}) {
+    if ((line.*text).empty()) line.*text = old.*text;
+  }
+  if (line.command.empty()) line.command = old.command;
+  if (line.nodes.empty()) line.nodes = found.deployed->allowed_nodes;
+  if (!line.has_copies) line.copies = static_cast<int>(found.deployed->copies.size());
+  if (line.port == 0) line.port = old.port;
+  line.environment = merge_variables(old.environment, line.environment);
+  line.tags = merge_tags(old.tags, line.tags);
+  line.restarts_failing |= old.restarts_failing;
+  line.is_on_demand |= old.is_on_demand;
+  line.starts_first |= found.was_started_first && line.port == 0;
+  return line;
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,58 @@
+#include "muster/grid/catalog/rollback.hpp"
+
+#include <algorithm>
+
+#include <IceGrid/AdminTypes.h>
+
+#include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/versions.hpp"
+
+namespace muster::catalog {
+namespace {
+
+using descriptor::count_copies;
+
+/// The version, from `number` on, whose copies the rollback takes.
+IceGrid::ApplicationDescriptor source_of_copies(const application& stored, std::uint64_t number) {
+  auto later = stored.info->descriptor;
+  for (auto version = versions_of(stored).back().number; version > number; --version) {
+    auto earlier = descriptor_of(stored, version - 1);
+    if (!earlier || !descriptor::has_copies(*earlier)) break;
+    if (descriptor::has_dropped_copies(later)) return *earlier;
+    if (count_copies(*earlier) != count_copies(later)) break;  // an operator has chosen that number
+    later = *std::move(earlier);
+  }
+  return stored.info->descriptor;
+}
+
+}  // namespace
+
+bool was_started_first(const application& stored) {
+  const auto& current = stored.info->descriptor;
+  if (!descriptor::has_copies(current) || count_copies(current) == 0) return false;
+  const auto previous = descriptor_of(stored, versions_of(stored).back().number - 1);
+  return previous && count_copies(*previous) != 0 &&
+         descriptor::has_second_ids(*previous) != descriptor::has_second_ids(current);
+}
+
+result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application& stored, std::uint64_t number,
+                                                               std::optional<bool> starts_first) {
+  const auto& current = stored.info->descriptor;
+  auto earlier = descriptor_of(stored, number);
+  if (!earlier) return earlier;
+  const bool has_copies = descriptor::has_copies(current) && descriptor::has_copies(*earlier);
+  const bool can_start_first = has_copies && !descriptor::needs_free_port(*earlier);
+  if (starts_first.value_or(false) && !can_start_first) {
+    return fail(errc::invalid_argument, "only a program of `muster run` without --port can start first");
+  }
+  if (!has_copies) return earlier;
+  if (descriptor::encode(descriptor::with_copies_of(current, *earlier)) == descriptor::encode(current)) return current;
+
+  const bool changes_ids = can_start_first && starts_first.value_or(was_started_first(stored));
+  auto out = descriptor::with_copies_of(source_of_copies(stored, number), *std::move(earlier));
+  descriptor::set_second_ids(out, descriptor::has_second_ids(current) != changes_ids);
+  return out;
+}
+
+}  // namespace muster::catalog

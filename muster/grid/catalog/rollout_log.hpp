@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/grid/catalog/application.hpp"
+#include "muster/grid/catalog/named_map.hpp"
+#include "muster/grid/catalog/row.hpp"
+
+namespace muster::catalog {
+
+/// The numbers of these two are stored. An `undo` takes back an update that a later master has completed by itself.
+enum class rollout_kind : std::uint8_t { update, rollback, restart, undo };
+enum class rollout_stage : std::uint8_t {
+  running,      ///< the master drives it, and so will its successor
+  interrupted,  ///< until an operator resumes or undoes it
+  complete,
+  failed,
+};
+[[nodiscard]] std::string_view to_string(rollout_kind kind);
+[[nodiscard]] std::string_view to_string(rollout_stage stage);
+
+/// What another master needs to go on with a rollout, and what operators can read after its end. The order of the
+/// members is the stored format.
+struct rollout_record {
+  struct step {
+    std::string server{};
+    bool was_running{false};
+    std::int32_t stopped_pid{0};  ///< the process that a restart replaces
+    std::vector<std::string> failures{};
+  };
+
+  std::string id{};
+  rollout_kind kind{};
+  rollout_stage stage{};
+  std::vector<std::string> applications{};  ///< only a restart has more than one
+  std::int32_t revision{0};                 ///< of the application, before the rollout
+  std::string user{};
+  std::int64_t begun_ms{0};
+  std::uint64_t term{0};  ///< of the master that has stored this
+  bool was_taken_over{false};
+  bool allows_down_nodes{false};
+  bool is_undo_asked{false};
+  std::vector<std::string> left_out{};  ///< servers whose nodes could not take their steps
+  // As in `rollout`. A restart has no way back, so its first failure ends it.
+  duration delay{};
+  duration stable_time{};
+  std::vector<step> steps{};
+  std::uint64_t switched{0};
+  std::string failure{};
+  /// The encoded descriptor that it has replaced, if it was taken over and is complete.
+  bytes replaced{};
+
+  [[nodiscard]] bool has_ended() const noexcept { return stage >= rollout_stage::complete; }
+  [[nodiscard]] bool is_restart() const noexcept { return kind == rollout_kind::restart; }
+  [[nodiscard]] bool concerns(std::string_view application) const;
+};
+
+struct logged_rollout {
+  std::shared_ptr<const rollout_record> content{};
+  std::uint64_t row_key{0};
+};
+/// The unfinished rollouts and the last ended ones, by their ids.
+using rollout_log = named_map<logged_rollout>;
+/// Every replica applies this limit by itself, so it is part of the format.
+inline constexpr std::size_t ended_rollouts_max = 100;
+
+/// The oldest first.
+[[nodiscard]] std::vector<logged_rollout> in_order(const rollout_log& log);
+/// The application's last rollout that is no restart. Null if there is none.
+[[nodiscard]] const rollout_record* last_update_of(const rollout_log& log, std::string_view application);
+/// The record of the application's `rollout`. Null if that has none, because a replica was older than 0.6.0.
+[[nodiscard]] const rollout_record* open_update_of(const rollout_log& log, std::string_view application);
+
+void put_record(rollout_log& log, std::shared_ptr<const rollout_record> record, std::uint64_t serial,
+                std::vector<row>& rows);
+/// Call it for the change that ends the rollout of `before`.
+void end_record(rollout_log& log, const application& before, const application& after, std::vector<row>& rows);
+/// Call it when the application is removed, because its records may hold its secrets.
+void erase_records(rollout_log& log, std::string_view application, std::vector<row>& rows);
+
+[[nodiscard]] bytes encode(const rollout_record& record);
+/// Fails with `corrupt` or `incompatible`. Any input is safe.
+[[nodiscard]] result<std::shared_ptr<const rollout_record>> decode_rollout_record(byte_view input);
+[[nodiscard]] row row_of(const logged_rollout& entry);
+
+/// Such as "2 of 3 servers are restarted".
+[[nodiscard]] std::string progress_text(const rollout_record& record);
+
+}  // namespace muster::catalog

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <map>
+
+#include "muster/grid/node/context.hpp"
+
+namespace muster::grid_node {
+
+/// Carries out `node_protocol::check_start`: it maps the plan's user as a start would, and then asks the host.
+class start_checks {
+ public:
+  explicit start_checks(context& shared) : shared_{shared} {}
+
+  /// `present` is the plan that the server has now, or null.
+  void begin(const node_protocol::check_start& command, const shared_plan& present, const caller& requester);
+  /// These return false if the ticket is not of a check.
+  [[nodiscard]] bool handle(const call_done& done);
+  [[nodiscard]] bool handle(const action_done& done);
+
+ private:
+  struct open_check {
+    caller requester;
+    std::shared_ptr<descriptor::server_plan> plan;
+    bool needs_room;
+  };
+  void ask_host(const open_check& check);
+
+  context& shared_;
+  std::map<std::uint64_t, open_check> by_ticket_;
+};
+
+}  // namespace muster::grid_node

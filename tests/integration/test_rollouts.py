@@ -1,0 +1,177 @@
+"""Updates, rollbacks and restarts of `muster run` outlast their master, and stop no copy that they cannot replace."""
+
+import json
+import signal
+import subprocess
+import unittest
+
+from support.grid import PATIENCE_S, wait_until
+from support.run_test import RunTest
+from support.services import wait_equal
+
+RESTART = ("servers", "restart", "--delay", "0s")
+# The program listens only while the file `closed` is missing.
+GATED = ("sh", "-c", "while [ -e closed ]; do sleep 0.05; done; exec ./web")
+
+
+class RolloutTest(RunTest):
+    def setUp(self):
+        super().setUp()
+        self.start_server()
+        self.gate = self.folder / "closed"
+
+    def run_web(self, *options, status=0):
+        return self.muster("run", "web", "--check", "/health", "--delay", "0s", *options, "--", *GATED, status=status)
+
+    def hold(self, *words):
+        """Starts a command, whose first new copy does not pass until `release`."""
+        self.gate.touch()
+        before = {None, *self.servers("pid").values()}
+        command = self.enterContext(subprocess.Popen(["env", "--default-signal=INT", *self.command(*words)], text=True,
+                                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        self.addCleanup(command.kill)
+        wait_until(lambda: set(self.servers("pid").values()) - before, "a new copy starts")
+        return command
+
+    def release(self, command, status=0):
+        self.gate.unlink(missing_ok=True)
+        text = command.communicate(timeout=PATIENCE_S)[0]
+        self.assertEqual(command.returncode, status, text)
+        return text
+
+    def rollouts(self):
+        return [(one["kind"], one["state"]) for one in self.agent.api().get("/rollouts")]
+
+    def variables(self):
+        return self.agent.api(self.agent.token).get(f"/servers/{min(self.servers('id'))}")["environment"]
+
+
+class MasterTest(RolloutTest):
+    def setUp(self):
+        super().setUp()
+        self.run_web("--copies", 2, "--env", "V=1")
+        self.update = ("run", "web", "--keep", "--delay", "0s", "--env", "V=2")
+
+    def test_an_update_outlasts_a_reload_and_scripts_can_still_resume_and_undo_it(self):
+        command = self.hold(*self.update)
+        self.agent.process.send_signal(signal.SIGUSR2)
+        self.agent.wait_log("event=rollout_taken_over")
+        self.assertIn("2 of 2 passing", self.release(command))
+        self.muster("app", "resume", "web")
+        self.assertEqual(self.variables(), ["V=2"])
+        self.muster("app", "undo", "web")
+        self.assertEqual(self.variables(), ["V=1"])
+        self.assertIn("no unfinished rollout", self.muster("app", "undo", "web", status=1))
+
+    def test_the_stop_of_the_masters_own_programs_does_not_fail_a_rollback(self):
+        self.muster(*self.update)
+        command = self.hold("app", "rollback", "web", "--delay", "0s")
+        self.agent.stop()
+        self.agent.start()
+        self.assertIn("rolled back to version 1", self.release(command))
+        self.assertEqual(self.rollouts(), [("update", "complete"), ("rollback", "complete")])
+
+    def test_a_restart_outlasts_a_handover_and_restarts_each_copy_once(self):
+        self.grid.add_agent("b", "--server", self.agent).start()
+        command = self.hold(*RESTART, "--app", "web")
+        self.assertIn("1 of 2 servers are restarted", self.agent.muster("status"))
+        self.muster("replicas", "promote", "b")
+        self.assertIn("web-1: active\nweb-2: active\n", self.release(command))
+        self.assertEqual(self.servers("restarts"), {"web-1": 1, "web-2": 1})
+        self.assertRegex(self.muster("app", "list"), "revision 1 .*version 1")
+
+    def test_a_forced_master_does_not_go_on_by_itself(self):
+        slave = self.grid.add_agent("b", "--server", self.agent).start()
+        self.hold(*self.update).kill()
+        self.agent.kill()
+        wait_until(lambda: "no_master" in slave.muster("status"), "the slave misses its master")
+        slave.api(self.agent.token).post("/replicas/b/promote?force=true")
+        self.agent.start()
+        wait_equal(self.rollouts, [("update", "interrupted")])
+        self.gate.unlink()
+        self.muster("app", "resume", "web")
+
+    def test_ctrl_c_says_that_the_rollout_goes_on_and_undo_ends_it(self):
+        pid = self.servers("pid")["web-2"]
+        for words in (self.update, (*RESTART, "--app", "web")):
+            command = self.hold(*words, "--stable", "1h")
+            command.send_signal(signal.SIGINT)
+            self.assertRegex(self.release(command, status=-signal.SIGINT), "goes on.*muster app undo web")
+            self.muster("app", "undo", "web")
+        self.assertEqual(self.rollouts(), [("update", "failed"), ("restart", "failed")])
+        self.assertEqual(self.servers("pid")["web-2"], pid)
+
+    def test_a_restart_blocks_no_deployment(self):
+        self.hold(*RESTART, "--app", "web", "--stable", "1h")
+        self.gate.unlink()
+        self.muster(*self.update)
+        self.assertEqual(self.rollouts(), [("restart", "running"), ("update", "complete")])
+
+    def test_a_machine_that_is_down_does_not_keep_a_restart_from_the_others(self):
+        other = self.grid.add_agent("b", "--run-programs", self.agent).start()
+        self.muster("run", "web", "--copies", 3, "--on", "a,b")
+        other.stop()
+        wait_until(lambda: "node_down b" in self.problems(), "b is down")
+        self.assertIn("--allow-down", self.muster(*RESTART, "--app", "web", status=1))
+        self.assertIn("web-3 is on a node that is down", self.muster(*RESTART, "--app", "web", "--allow-down"))
+        self.assertEqual(self.servers("restarts"), {"web-1": 1, "web-2": 1, "web-3": None})
+
+
+class CheckTest(RolloutTest):
+    def test_no_rollout_stops_a_copy_that_cannot_start_again(self):
+        file = self.folder / "env"
+        file.write_text("A=1\nB='s3cret' # old\n")
+        text = self.run_web("--env-file", file)
+        self.assertIn("line 2 is part of the value", text)
+        self.assertNotIn("s3cret", text)
+        pids = self.servers("pid")
+        for options in (("--dir", "/missing"), ("--env-file", "/missing"), ("--", "/missing"), ("--", file)):
+            self.assertRegex(self.muster("run", "web", "--keep", *options, status=1), f"runs on.*{options[1]}")
+        file.write_text("A='1\n")
+        self.assertIn("no closing quote", self.muster(*RESTART, "web-1", status=1))
+        self.assertIn("no closing quote", self.agent.api(self.agent.token).post("/servers/web-1/restart", status=503))
+        self.assertEqual(self.servers("pid"), pids)
+
+    def test_the_failure_of_a_copy_that_is_gone_can_still_be_read(self):
+        self.run_web()
+        self.muster("run", "web", "--keep", "--start-first", "--", "sh", "-c", "echo no licence; exit 3", status=1)
+        self.assertRegex(self.muster("app", "rollouts", "web"), "update by admin: failed\n.*web-1b.*code 3.*no licence")
+        wait_until(lambda: "undo_rollout" in str(self.agent.api().get("/events")), "the event is written")
+        undone = [one for one in self.agent.api().get("/events")["events"] if one["event"] == "undo_rollout"]
+        self.assertRegex(undone[0]["detail"], "exit code 3$")
+
+
+class OptionsTest(RolloutTest):
+    def test_keep_changes_only_what_the_line_names(self):
+        options = ("--copies", 2, "--on", "a", "--tag", "x", "--grace", "9s", "--stop-signal", "INT", "--stop-timeout",
+                   "2s", "--restart-failing", "--env", "A=$${a}$$")
+        self.run_web(*options, "--env", "B=1")
+        self.assertIn("Nothing has changed", self.muster("run", "web", "--keep", "--tag", "x"))
+        self.assertEqual(self.muster("run", "web", "--keep", "--env", "B=2", "--tag", "y", "--print"),
+                         self.run_web(*options, "--env", "B=2", "--tag", "y", "--print"))
+
+    def test_a_rollback_brings_back_the_copies_of_a_forgotten_option(self):
+        self.run_web("--copies", 3)
+        self.assertIn("only one of the 3 copies stays", self.run_web("--env", "V=2"))
+        self.assertIn("Nothing has changed", self.run_web("--env", "V=2"))
+        self.assertIn("added: web-2, web-3", self.muster("app", "rollback", "web", "--dry-run"))
+        self.muster("run", "web", "--copies", 2)
+        self.assertNotIn("added", self.muster("app", "rollback", "web", "--dry-run"))
+        self.assertNotIn("warning", self.run_web("--env", "V=3", "--copies", 1))
+        self.assertNotIn("added", self.muster("app", "rollback", "web", "--dry-run"))
+        listed = json.loads(self.muster("app", "list", "--json"))["applications"][0]
+        self.assertEqual((listed["version"], listed["revision"]), (3, 5))
+
+    def test_the_rollback_of_an_update_that_started_first_has_no_outage(self):
+        self.run_web()
+        self.run_web("--start-first", "--env", "V=2")
+        ports = self.wait_ports(1)
+        self.assertIn("restarted: web-1b", self.muster("app", "rollback", "web", "--stop-first", "--dry-run"))
+        command = self.hold("app", "rollback", "web", "--delay", "0s")
+        self.assertEqual(self.ports(), ports)
+        self.release(command)
+        self.assertEqual((list(self.servers("id")), self.variables()), (["web-1"], []))
+
+
+if __name__ == "__main__":
+    unittest.main()
