@@ -69,7 +69,7 @@ class FailingDiskTest(FoundedGridTest):
         update = ("app", "update", file, "--rolling")
         set_disk_fails(self.agent, True)
         self.assertIn("runs on", self.founder.muster(*update, status=1))
-        self.assertIn("keeps its previous descriptor", self.founder.muster(*update, "--allow-down"))
+        self.assertIn("when their nodes work again: web-1", self.founder.muster(*update, "--allow-down"))
         self.assertTrue(is_alive(self.pid))
         set_disk_fails(self.agent, False)
         wait_until(lambda: not is_alive(self.pid), "the node carries the update out")

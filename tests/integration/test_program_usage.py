@@ -28,7 +28,8 @@ class UsageTest(RunTest):
         ends = [one for one in self.agent.api().get("/events")["events"] if one["event"] == "server_ended"]
         self.assertEqual([(one["subject"], one["detail"]) for one in ends],
                          [("web-1", "on node 'a' with signal SIGKILL")])
-        figures = dict(re.findall(r'muster_server_(\w+){server="web-1".*} (.*)', self.agent.request("GET", "/metrics")[2]))
+        metrics = self.agent.request("GET", "/metrics")[2]
+        figures = dict(re.findall(r'muster_server_(\w+){server="web-1".*} (.*)', metrics))
         self.assertEqual((figures["restarts_total"], set(figures)),
                          ("2", {"restarts_total", "memory_bytes", "cpu_seconds_total"}))
 
@@ -39,7 +40,7 @@ class UsageTest(RunTest):
         files = [output / name for name in ("plain-1.out", "plain-1.lines", "web-1.out")]
         for remove in (lambda: output.rename(self.folder / "moved"), lambda: shutil.rmtree(output, ignore_errors=True)):
             remove()
-            wait_until(lambda: all(file.exists() and "tick" in file.read_text() for file in files), "the files are back")
+            wait_until(lambda: all(file.exists() and "tick" in file.read_text() for file in files), "they are back")
         self.assertIn("tick", self.muster("logs", "plain"))
         self.assertIn("tick", (self.folder / "moved/web-1.out").read_text())
 

@@ -23,13 +23,17 @@ class RolloutTest(RunTest):
     def run_web(self, *options, status=0):
         return self.muster("run", "web", "--check", "/health", "--delay", "0s", *options, "--", *GATED, status=status)
 
+    def start(self, *words):
+        command = self.enterContext(subprocess.Popen(["env", "--default-signal=INT", *self.command(*words)], text=True,
+                                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        self.addCleanup(command.kill)
+        return command
+
     def hold(self, *words):
         """Starts a command, whose first new copy does not pass until `release`."""
         self.gate.touch()
         before = {None, *self.servers("pid").values()}
-        command = self.enterContext(subprocess.Popen(["env", "--default-signal=INT", *self.command(*words)], text=True,
-                                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
-        self.addCleanup(command.kill)
+        command = self.start(*words)
         wait_until(lambda: set(self.servers("pid").values()) - before, "a new copy starts")
         return command
 
@@ -117,6 +121,43 @@ class MasterTest(RolloutTest):
         self.assertEqual(self.servers("restarts"), {"web-1": 1, "web-2": 1, "web-3": None})
 
 
+class OutageTest(RolloutTest):
+    def test_an_undo_in_the_last_delay_does_not_leave_the_old_copy_withdrawn(self):
+        self.run_web()
+        self.start("run", "web", "--keep", "--start-first", "--env", "V=2", "--delay", "6s")
+        wait_until(lambda: self.servers("withdrawn")["web-1"], "the old copy is withdrawn")
+        self.muster("app", "undo", "web")
+        self.assertEqual(self.servers("withdrawn"), {"web-1": False})
+
+    def test_disabling_the_new_copy_does_not_remove_the_old_one(self):
+        self.run_web()
+        pids = self.servers("pid")
+        command = self.hold("run", "web", "--keep", "--start-first", "--env", "V=2")
+        self.muster("servers", "disable", "web-1b")
+        self.assertIn("restored, because server 'web-1b' is disabled", self.release(command, status=1))
+        self.assertEqual(self.servers("pid"), pids)
+
+    def test_two_restarts_do_not_withdraw_both_copies(self):
+        self.run_web("--copies", 2)
+        commands = [self.start("servers", "restart", "--delay", "2s", name) for name in ("web-1", "web-2")]
+
+        def have_ended():
+            self.assertIn(False, self.servers("withdrawn").values())
+            return all(command.poll() == 0 for command in commands)
+        wait_until(have_ended, "both restarts succeed")
+
+    def test_an_undo_stops_no_copy_whose_previous_program_cannot_start(self):
+        file = self.folder / "env"
+        file.touch()
+        self.run_web("--env-file", file)
+        self.hold("run", "web", "--check", "/health", "--stable", "1h", "--", "./web")
+        self.wait_ports(1)
+        pids = self.servers("pid")
+        file.unlink()
+        self.assertIn("runs on", self.muster("app", "undo", "web", status=1))
+        self.assertEqual(self.servers("pid"), pids)
+
+
 class CheckTest(RolloutTest):
     def test_no_rollout_stops_a_copy_that_cannot_start_again(self):
         file = self.folder / "env"
@@ -127,6 +168,10 @@ class CheckTest(RolloutTest):
         pids = self.servers("pid")
         for options in (("--dir", "/missing"), ("--env-file", "/missing"), ("--", "/missing"), ("--", file)):
             self.assertRegex(self.muster("run", "web", "--keep", *options, status=1), f"runs on.*{options[1]}")
+        script = self.folder / "script"
+        script.write_bytes(b"#!/bin/sh\r\nexec ./web\r\n")
+        script.chmod(0o755)
+        self.assertRegex(self.muster("run", "web", "--keep", "--", script, status=1), "runs on.*its interpreter")
         file.write_text("A='1\n")
         self.assertIn("no closing quote", self.muster(*RESTART, "web-1", status=1))
         self.assertIn("no closing quote", self.agent.api(self.agent.token).post("/servers/web-1/restart", status=503))

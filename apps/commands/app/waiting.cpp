@@ -95,7 +95,7 @@ void continue_rollouts(const config::app_command_line& line, report& out) {
     if (const auto done = undoes ? request() : follower.await(request); !done) return out.add_error(done.error());
     const char* outcome = undoes ? "restored" : "updated";
     out.add({{"name", api::to_json_text(name)}, {"outcome", is_restart ? "unchanged" : outcome}},
-            is_restart ? fmt::format("the restart of application '{}' has ended\n", name)
+            is_restart ? fmt::format("the restart of application '{}' is {}\n", name, undoes ? "stopped" : "complete")
                        : fmt::format("application '{}' {}\n", name, outcome));
   }
 }

@@ -19,6 +19,12 @@ namespace {
 /// How long the command waits for a master that drives its rollout.
 constexpr std::chrono::seconds successor_patience{60};
 
+void warn_of_left_out(const std::string& program, const json::value& update) {
+  if (const auto servers = left_out_text(update); !servers.empty()) {
+    print_warning(program, fmt::format("these servers get the change only when their nodes work again: {}", servers));
+  }
+}
+
 }  // namespace
 
 std::string new_rollout_id(const result<json::value>& replicas) {
@@ -35,7 +41,13 @@ result<void> rollout_follower::await(const std::function<result<void>()>& reques
       fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}\n",
                   subject_.is_restart ? "end it" : "take it back", printable(shell_word(subject_.application)))};
   auto answer = request();
-  if (answer || id().empty()) return answer;
+  if (id().empty() || (answer && subject_.is_restart)) return answer;
+  if (answer) {
+    api_client master{properties_, ice::admin_client::purpose::for_writing};
+    const auto found = master.call("GET", {"rollouts"}, {{"rollout", id()}});
+    if (found && !found->as_array().empty()) warn_of_left_out(subject_.program, found->at(0));
+    return answer;
+  }
   answer = follow(answer.error());
   show_progress({});
   return answer;
@@ -81,10 +93,7 @@ result<void> rollout_follower::outcome() const {
     return fail(errc::conflict, "the rollout is interrupted until `muster app resume` or `undo`{}{}",
                 failure.empty() ? "" : ": ", failure);
   }
-  if (const auto left_out = left_out_text(record_); !left_out.empty() && !subject_.is_restart) {
-    print_warning(subject_.program,
-                  fmt::format("these servers get the change when their nodes are back: {}", left_out));
-  }
+  if (!subject_.is_restart) warn_of_left_out(subject_.program, record_);
   return {};
 }
 

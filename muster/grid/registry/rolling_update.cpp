@@ -162,11 +162,23 @@ void rolling_update::advance() {
     const bool goes_forward = record_.failure.empty();
     const bool has_step = record_.switched != (goes_forward ? record_.steps.size() : 0);
     if (record_.is_restart() && !(goes_forward && has_step)) return end_restart();
+    if (has_turned()) return turn_back();
     if (!has_step) return goes_forward ? complete_update() : end_undone_update();
     open_step(goes_forward ? record_.switched : record_.switched - 1,
               goes_forward ? direction::forward : direction::back);
     await_turn([this] { check_server(); });
   });
+}
+
+// The last phase of an update withdraws the servers that it removes. They must serve again before their successors
+// stop.
+void rolling_update::turn_back() {
+  direction_ = direction::back;
+  const auto step = [&replica = replica_, delay = record_.delay](const std::string& id, const done& then) {
+    reinstate(replica, id, delay, [then] { then({}); });
+  };
+  for_all_servers(plan_.removed_servers(*replica_.current()), step,
+                  enter(phase::preparing, [this](const auto&) { advance(); }), strand_);
 }
 
 void rolling_update::open_step(std::size_t index, direction way) {
@@ -199,7 +211,7 @@ void rolling_update::check_server() {
     return advance();
   }
   const auto* application = application_in(*state);
-  if (application == nullptr || record_.is_undo_asked) return withdraw_server();
+  if (application == nullptr) return withdraw_server();
   const auto previous = descriptor::expand_application(application->info->descriptor).servers;
   const auto found = std::ranges::find(previous, server(), &descriptor::server_entry::id);
   found != previous.end() ? ask_node(*found) : withdraw_server();
@@ -216,7 +228,7 @@ void rolling_update::handle_failed_check(const error& cause) {
 }
 
 void rolling_update::withdraw_server() {
-  if (has_turned()) return advance();
+  if (has_turned() || !owner_->rollouts().keeper().may_stop_server(*this, application_)) return advance();
   if (!must_prove()) return switch_server();
   const auto withdrawn =
       enter(phase::withdrawing, [this](const auto&) { look_for_late_failure([this] { switch_server(); }); });
@@ -229,7 +241,6 @@ void rolling_update::switch_server() {
     direction_ = direction::back;
     return prove_server();
   }
-  if (!owner_->rollouts().keeper().may_stop_server(*this, application_)) return advance();
   record_.switched = direction_ == direction::forward ? index_ + 1 : index_;
   record_.steps[index_].stopped_pid = reported_pid(*replica_.current(), server());
   store(phase::replacing, plan_.as_change(), [this](const admin_result<void>& installed) {
@@ -289,14 +300,14 @@ void rolling_update::look_for_late_failure(const next_action& then) {
     const auto proof = proven_.find(record_.steps[index].server);
     const auto failure = proof != proven_.end() ? failure_since(*state, proof->first, proof->second) : "";
     if (failure.empty()) continue;
-    const auto turn_back = enter(phase::preparing, [this, index, then](const admin_result<void>& verdict) {
+    const auto fail_step = enter(phase::preparing, [this, index, then](const admin_result<void>& verdict) {
       note_failure(index, verdict.error().cause.message);
       // It goes back first, while the others still serve.
       std::swap(record_.steps[index], record_.steps[record_.switched - 1]);
       then();
     });
-    return add_last_lines(replica_, proof->first, failure, [turn_back](const std::string& whole) {
-      turn_back(refuse({errc::conflict, whole}));
+    return add_last_lines(replica_, proof->first, failure, [fail_step](const std::string& whole) {
+      fail_step(refuse({errc::conflict, whole}));
     });
   }
   then();
@@ -316,7 +327,7 @@ bool rolling_update::must_prove() const {
 }
 
 bool rolling_update::is_replacing_in(const std::string& application) const {
-  return (phase_ == phase::replacing || phase_ == phase::proving) && application_ == application;
+  return phase_ >= phase::withdrawing && phase_ <= phase::proving && application_ == application;
 }
 
 // --- The ends ---
@@ -328,8 +339,9 @@ void rolling_update::complete_update() {
   if (application->rollout && application->rollout->steps.size() != record_.steps.size()) {
     return begin();  // the last steps were left out, which is not stored yet
   }
+  if (!check_successors()) return advance();
   const auto store_target = [this] {
-    if (!record_.failure.empty()) return advance();
+    if (!record_.failure.empty() || !check_successors()) return advance();
     const auto conclude = [this](const admin_result<void>& installed) {
       // A node that was left out for its disk says that it has not installed the server.
       finish(record_.left_out.empty() ? installed : admin_result<void>{},
@@ -341,10 +353,17 @@ void rolling_update::complete_update() {
   const auto withdraw_removed = [&replica = replica_, delay = record_.delay](const std::string& id, const done& then) {
     withdraw(replica, id, delay, [then] { then({}); });
   };
-  for_all_servers(
-      descriptor::difference_of(*application->owned, descriptor::expand_application(*plan_.target())).removed,
-      withdraw_removed, enter(phase::withdrawing, [=, this](const auto&) { look_for_late_failure(store_target); }),
-      strand_);
+  for_all_servers(plan_.removed_servers(*state), withdraw_removed,
+                  enter(phase::withdrawing, [=, this](const auto&) { look_for_late_failure(store_target); }), strand_);
+}
+
+bool rolling_update::check_successors() {
+  const auto index = plan_.missing_successor(*replica_.current());
+  if (index) {
+    note_failure(*index, fmt::format("server '{}' is disabled or drained, so it cannot replace those that would go",
+                                     record_.steps[*index].server));
+  }
+  return !index;
 }
 
 void rolling_update::end_undone_update() {

@@ -39,7 +39,7 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
   [[nodiscard]] const catalog::rollout_record& record() const noexcept { return record_; }
   /// Of the application; 0 for a restart.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
-  /// Whether a server of the application is down because of this rollout.
+  /// Whether a server of the application is withdrawn or down because of this rollout.
   [[nodiscard]] bool is_replacing_in(const std::string& application) const;
   /// It is too late to turn it back.
   [[nodiscard]] bool is_ending() const noexcept { return phase_ >= phase::ending; }
@@ -70,6 +70,7 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
   void repeat_open_step();
 
   void advance();
+  void turn_back();
   void open_step(std::size_t index, direction way);
   void await_turn(const next_action& then);
   void check_server();
@@ -84,6 +85,8 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
   void note_failure(std::size_t index, const std::string& message);
 
   void complete_update();
+  /// Turns the update back if its end would stop servers that nothing replaces. Returns whether it may end.
+  [[nodiscard]] bool check_successors();
   void end_undone_update();
   void end_restart();
   void interrupt(const error& cause);

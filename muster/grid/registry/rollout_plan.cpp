@@ -118,6 +118,31 @@ const descriptor::server_entry* rollout_plan::entry_after(const published_state&
   return deployed != nullptr ? &deployed->entry : nullptr;
 }
 
+std::vector<std::string> rollout_plan::removed_servers(const published_state& state) const {
+  const auto* application = application_in(state);
+  if (application == nullptr) return {};
+  return descriptor::difference_of(*application->owned, descriptor::expand_application(*target_)).removed;
+}
+
+std::optional<std::size_t> rollout_plan::missing_successor(const published_state& state) const {
+  const auto is_disabled = [&](const std::string& id) {
+    const auto* reported = state.nodes.servers.find(id);
+    return reported != nullptr && !reported->status.is_enabled;
+  };
+  const auto is_listed = [&](const std::string& id) { return serves(state, id) && !is_disabled(id); };
+  if (std::ranges::none_of(removed_servers(state), is_listed) ||
+      std::ranges::any_of(target_servers_, [&](const auto& entry) { return is_listed(entry.first); })) {
+    return std::nullopt;
+  }
+  const auto previous = descriptor::expand_application(application_in(state)->info->descriptor).servers;
+  for (std::size_t index = 0; index < record.steps.size(); ++index) {
+    const auto& id = record.steps[index].server;
+    const bool is_added = std::ranges::count(previous, id, &descriptor::server_entry::id) == 0;
+    if (is_added && is_disabled(id) && is_member(state, id)) return index;
+  }
+  return std::nullopt;
+}
+
 // --- Machines that cannot take their steps ---
 
 bool rollout_plan::is_away(const published_state& state, const std::string& server) const {

@@ -38,6 +38,10 @@ class rollout_plan {
   /// What the server's step makes of it. Null if a restart's server has been removed.
   [[nodiscard]] const descriptor::server_entry* entry_after(const published_state& state,
                                                             const std::string& server) const;
+  /// Those that go at the end of an update.
+  [[nodiscard]] std::vector<std::string> removed_servers(const published_state& state) const;
+  /// The step of an added member that is disabled, if only servers that go still serve.
+  [[nodiscard]] std::optional<std::size_t> missing_successor(const published_state& state) const;
 
   /// The server of an update then gets the target when the rollout is complete.
   void leave_out(std::size_t index);

@@ -142,6 +142,22 @@ void withdraw(service& replica, const std::string& server, duration delay, const
                        [&strand, then](const deployment::request_outcome&) { strand.post(then); });
 }
 
+void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
+  const auto is_withdrawn = [&replica, server] {
+    const auto state = replica.current();
+    return serves(*state, server) && state->nodes.servers.find(server)->status.condition.is_withdrawn;
+  };
+  const auto prove_and = [&replica, server](const std::function<void()>& next) {
+    prove(replica, server, /*stable_time=*/{}, [next](const auto&) { next(); });
+  };
+  if (!is_withdrawn()) {
+    replica.sessions().strand().post(then);
+    return;
+  }
+  // A proof ends no withdrawal whose delay still runs, as that of a former master may.
+  prove_and([=, &replica] { is_withdrawn() ? withdraw(replica, server, delay, [=] { prove_and(then); }) : then(); });
+}
+
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
   const auto conclude = [=, &replica](const deployment::request_outcome& outcome) {
     if (!outcome && outcome.error().cause.code != errc::conflict) {  // `conflict`: it is active already

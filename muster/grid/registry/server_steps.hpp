@@ -33,6 +33,8 @@ namespace muster::registry {
 void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer);
 /// See `node_protocol::withdraw_server`. Does nothing unless the server `is_member`, or if its node is down or too old.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
+/// Ends the withdrawal of a server that still serves. `delay` is that of `withdraw`.
+void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
 /// See `node_protocol::prove_server`. A node of release 0.1.0 only starts the server. The server must then keep passing
 /// for `stable_time`. An error names the server, and has its last lines.
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);

@@ -5,10 +5,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <iterator>
 
+#include "muster/base/control_characters.hpp"
+#include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/configuration.hpp"
 #include "muster/grid/node/processes/environment_file.hpp"
@@ -17,6 +20,15 @@
 
 namespace muster::os {
 namespace {
+
+/// The program that the `#!` line names. Empty if there is none, or if the file cannot be read.
+std::string interpreter_of(const std::filesystem::path& program) {
+  const file_descriptor file{::open(program.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+  std::array<char, 257> start{};  // Linux reads 256 bytes
+  if (!file || ::read(file.get(), start.data(), start.size() - 1) < 2 || start[0] != '#' || start[1] != '!') return {};
+  const auto line = trim(&start[2], " \t");
+  return std::string{line.substr(0, line.find_first_of(" \t\n"))};
+}
 
 file_descriptor copy_of(const file_descriptor& file) {
   return file_descriptor{::fcntl(file.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1)};
@@ -172,7 +184,13 @@ result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
     if (::stat((folder / path).c_str(), &status) != 0) {
       if (paths.size() == 1) reason = errno;
     } else if (S_ISREG(status.st_mode) && ::faccessat(AT_FDCWD, (folder / path).c_str(), X_OK, AT_EACCESS) == 0) {
-      return {};
+      const auto interpreter = interpreter_of(folder / path);
+      if (interpreter.empty() || ::faccessat(AT_FDCWD, (folder / interpreter).c_str(), X_OK, AT_EACCESS) == 0) {
+        return {};
+      }
+      const auto why = interpreter.ends_with('\r') ? "the script has CR LF line ends" : system_message(errno);
+      return fail(errc::unavailable, "cannot execute '{}'{} with its interpreter '{}': {}", plan.executable, as_user,
+                  printable(interpreter), why);
     } else {
       reason = EACCES;
     }
