@@ -20,6 +20,7 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 else()
   set(is_part ON)
+  set(CMAKE_CXX_VISIBILITY_PRESET default) # so that a program and its shared libraries use one copy of Muster
   if(whole_has_no_version)
     # Otherwise the parent's packages would get Muster's version.
     foreach(number "" _MAJOR _MINOR _PATCH _TWEAK)

@@ -1,16 +1,41 @@
 # Everything comes from Debian's packages (tools/packages.txt). Ice and LMDB have no CMake package there.
 
 find_package(Threads REQUIRED)
-find_package(fmt QUIET)
 find_package(OpenSSL 3 QUIET)
-find_package(Boost 1.81 QUIET)
-find_path(TL_EXPECTED_INCLUDE_DIR tl/expected.hpp)
+
+# The targets of a parent project come first, because a program must not have two versions of a library.
+if(TARGET fmt::fmt)
+  set(fmt_FOUND TRUE)
+else()
+  find_package(fmt QUIET)
+endif()
+
+set(boost_is_installed TRUE)
+if(TARGET Boost::headers)
+  get_target_property(boost_is_installed Boost::headers IMPORTED)
+endif()
+set(MUSTER_BOOST_PARTS "")
+if(boost_is_installed)
+  find_package(Boost 1.81 QUIET COMPONENTS json) # without it there is neither muster::client nor muster::arbiter
+  find_package(Boost 1.81 QUIET)
+else()
+  # Boost's source tree has a folder of headers for each library.
+  foreach(part asio crc endian pfr serialization smart_ptr unordered)
+    list(APPEND MUSTER_BOOST_PARTS $<TARGET_NAME_IF_EXISTS:Boost::${part}>)
+  endforeach()
+endif()
+if(TARGET Boost::headers AND (NOT Boost_VERSION OR NOT boost_is_installed))
+  set(Boost_FOUND TRUE)
+endif()
+
+include(muster_expected)
+muster_find_expected(expected_FOUND)
 
 # One message names all that is missing. A row has what to find, its title, and its package in Debian and conda-forge.
 set(missing "")
 foreach(row "Boost_FOUND|Boost 1.81 or later (only its headers)|libboost1.81-dev|libboost-devel"
             "fmt_FOUND|fmt|libfmt-dev|fmt"
-            "TL_EXPECTED_INCLUDE_DIR|tl::expected|libexpected-dev|cpp-expected"
+            "expected_FOUND|tl::expected|libexpected-dev|cpp-expected"
             "OPENSSL_FOUND|OpenSSL 3 or later|libssl-dev|openssl")
   string(REPLACE "|" ";" row ${row})
   list(POP_FRONT row found title debian conda)
@@ -66,6 +91,7 @@ endif()
 add_library(muster_zeroc_ice INTERFACE)
 set_target_properties(muster_zeroc_ice PROPERTIES EXPORT_NAME muster_ice_runtime) # as released
 target_compile_definitions(muster_zeroc_ice INTERFACE ICE_CPP11_MAPPING)
+target_include_directories(muster_zeroc_ice SYSTEM INTERFACE $<BUILD_INTERFACE:${ICE_INCLUDE_DIR}>)
 target_link_libraries(muster_zeroc_ice INTERFACE ${ICE_LIBRARY} ${ICESSL_LIBRARY} Threads::Threads)
 
 if(NOT MUSTER_REGISTRY)

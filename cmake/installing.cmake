@@ -20,6 +20,14 @@ endif()
 file(RELATIVE_PATH MUSTER_PC_TO_PREFIX /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 string(REGEX REPLACE "/$" "" MUSTER_PC_TO_PREFIX ${MUSTER_PC_TO_PREFIX})
 
+# Boost and tl::expected have no .pc files.
+set(MUSTER_PC_INCLUDES "")
+foreach(folder IN LISTS Boost_INCLUDE_DIRS TL_EXPECTED_INCLUDE_DIR)
+  if(folder AND NOT folder IN_LIST CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES)
+    string(APPEND MUSTER_PC_INCLUDES " -I\"${folder}\"")
+  endif()
+endforeach()
+
 # The library has one archive per folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
 # Only the program has the DNS server and the agent, so that users of the registry's libraries need no ldns.
@@ -81,6 +89,7 @@ configure_package_config_file(packaging/musterConfig.cmake.in packaging/musterCo
                               INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
 write_basic_package_version_file(packaging/musterConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/musterConfig.cmake ${PROJECT_BINARY_DIR}/packaging/musterConfigVersion.cmake
+              cmake/muster_expected.cmake
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 
 if(MUSTER_REGISTRY)

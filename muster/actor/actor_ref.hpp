@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "muster/actor/endpoint.hpp"
+#include "muster/actor/trace.hpp"
 #include "muster/base/invariant.hpp"
 
 namespace muster {
@@ -144,6 +145,11 @@ class actor_ref : public any_ref {
   requires std::copy_constructible<N>
   void tell(const N& message) const {
     if (target_) tell(M{message});
+  }
+  /// The message carries this trace, whatever the `current_trace()` is.
+  void tell(const std::optional<trace_context>& trace, M message) const {
+    const trace_scope traced{trace};
+    tell(std::move(message));
   }
 
   /// Like `tell`, but returns an error instead of making a dead letter: `unavailable` (stopped or unreachable),

@@ -118,6 +118,13 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     actor_kernel::ask_request(kernel_, target, std::move(request), timeout,
                               actor_kernel::callback_answer<OnReply>{kernel_, std::move(on_reply)});
   }
+  /// The last two with a trace that the request carries, whatever the `current_trace()` is.
+  template <typename Target, actor_kernel::askable Request, typename... Rest>
+  auto ask(const std::optional<trace_context>& trace, const actor_ref<Target>& target, Request request,
+           Rest&&... rest) {
+    const trace_scope traced{trace};
+    return ask(target, std::move(request), std::forward<Rest>(rest)...);
+  }
 
   [[nodiscard]] const std::string& name() const noexcept;
   [[nodiscard]] instant now() const;

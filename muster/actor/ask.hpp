@@ -92,6 +92,9 @@ class pending_ask : public endpoint, public short_lived {
   using completion = std::unique_ptr<pending_ask, forget_ask>;
   /// Marks the ask as ended. The result is null for all but the first caller.
   [[nodiscard]] completion end();
+  void count(const error* failure) const noexcept {
+    if (target_) target_->count_ask(failure);
+  }
   tell_outcome refuse_late_answer(const message_type& type, on_refusal refusal_mode);
 
  private:
@@ -145,6 +148,7 @@ class typed_ask final : public pending_ask {
     if (!completing) return self.refuse_late_answer(type_of<A>, mode.refusal);
     result<Reply> outcome{Reply(std::forward<A>(answer))};
     forget_fate(*outcome);
+    self.count(/*failure=*/nullptr);
     self.complete_(std::move(outcome));
     return tell_outcome::accepted;
   }
@@ -153,7 +157,10 @@ class typed_ask final : public pending_ask {
   }
 
  private:
-  void complete(error cause) override { complete_(result<Reply>{fail(std::move(cause))}); }
+  void complete(error cause) override {
+    count(&cause);
+    complete_(result<Reply>{fail(std::move(cause))});
+  }
 
   Complete complete_;
 };

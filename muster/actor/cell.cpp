@@ -95,10 +95,10 @@ actor_incarnation cell::running_here() noexcept {
 
 std::uint8_t ask_depth_here() noexcept { return running_actor != nullptr ? running_actor->work().ask_depth : 0; }
 
-trace_ptr& trace_here() noexcept {
-  if (running_actor != nullptr) return running_actor->work().trace;
-  thread_local trace_ptr of_thread;
-  return of_thread;
+trace_ptr* trace_of_turn() noexcept { return running_actor != nullptr ? &running_actor->work().trace : nullptr; }
+
+const trace_ptr& trace_here() noexcept {
+  return running_actor != nullptr ? running_actor->work().trace : trace_of_thread();
 }
 
 ask_origin ask_origin::here() {

@@ -63,7 +63,8 @@ concept subscription_update = M::is_subscription_update;
 template <typename M>
 inline constexpr message_type type_of<slot_token<M>>{
     type_of<M>.log_name, type_of<M>.name,
-    /*skips_dead_letter=*/skips_dead_letter<M>() || subscription_update<M>, may_run_inline<M>()};
+    /*skips_dead_letter=*/skips_dead_letter<M>() || subscription_update<M>, may_run_inline<M>(),
+    signature_of<slot_token<M>>()};
 
 }  // namespace actor_kernel
 

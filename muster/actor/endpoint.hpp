@@ -94,6 +94,8 @@ class endpoint {
   [[nodiscard]] virtual bool has_room() const { return true; }
   /// True for a singleton or an entity: the endpoint stands for whichever actor runs for its key, and never stops.
   [[nodiscard]] virtual bool stands_for_key() const noexcept { return false; }
+  /// An ask of this endpoint has ended. `failure` is null if it was answered.
+  virtual void count_ask(const error* /*failure*/) const noexcept {}
 
   /// The key or name under which a local actor, or else its nearest ancestor, is measured. It may be empty.
   [[nodiscard]] virtual std::string_view measured_key() const noexcept { return {}; }
@@ -154,11 +156,11 @@ class endpoint {
 /// alternative of the variant M, returns `Endpoint::accept<A>`. Otherwise returns null.
 template <typename M, typename Endpoint>
 [[nodiscard]] erased_acceptor select_acceptor(const message_type& type) noexcept {
-  if (&type == &type_of<M>) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);
+  if (is_same_type(type, type_of<M>)) return reinterpret_cast<erased_acceptor>(&Endpoint::template accept<M>);
   if constexpr (is_variant<M>) {
     return [&]<typename... As>(const std::variant<As...>*) {
       erased_acceptor found = nullptr;
-      (void)((&type == &type_of<As> &&
+      (void)((is_same_type(type, type_of<As>) &&
               (found = reinterpret_cast<erased_acceptor>(&Endpoint::template accept<As>), true)) ||
              ...);
       return found;

@@ -15,6 +15,7 @@ struct running_handler {
   endpoint_ptr actor;          ///< a `cell`
   std::string_view operation;  ///< the name of a message's type, or words such as "its start"; has static lifetime
   duration running_for{0};     ///< at least
+  bool is_shared{true};        ///< see `actor_threads`; the other threads are there to block
 };
 
 /// What the threads of an executor do, for all actor systems that share it.
@@ -32,6 +33,7 @@ struct executor_figures {
   std::size_t blocked_turns{0};
   std::uint64_t slow_turns{0};
   std::vector<running_handler> handlers{};
+  std::uint64_t slow_shared_turns{0};
 };
 
 }  // namespace muster::actor_kernel

@@ -46,7 +46,7 @@ void handler_run::begin_span(const message_type& type, duration wait_time) {
                                                       .message = shown_name(type),
                                                       .wait_time = wait_time});
   call_hook(hooks.on_start);
-  trace_here() = share(span_->context);
+  *trace_of_turn() = share(span_->context);
 }
 
 void handler_run::finish(request_outcome outcome) noexcept {

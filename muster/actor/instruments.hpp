@@ -22,7 +22,8 @@ struct instruments {
   const std::function<instant()> clock;  ///< see `actor_executor::clock_for_senders`
   const trace_hooks hooks;
   overload_log overloads;
-  figure_table figures{};
+  figure_table<work_figures> figures{};
+  figure_table<ask_figures> asks{};
 };
 
 }  // namespace muster::actor_kernel

@@ -100,15 +100,12 @@ class mailbox {
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
 
  private:
-  // Sentinel values for `top_`. They are never dereferenced.
-  static envelope* idle_mark() noexcept { return reinterpret_cast<envelope*>(&marks[0]); }
-  static envelope* closed_mark() noexcept { return reinterpret_cast<envelope*>(&marks[1]); }
+  // Sentinel values for `top_`. They are numbers, so that they are the same in every shared library.
+  // NOLINTBEGIN(performance-no-int-to-ptr): they are never dereferenced
+  static envelope* idle_mark() noexcept { return reinterpret_cast<envelope*>(alignof(envelope)); }
+  static envelope* closed_mark() noexcept { return reinterpret_cast<envelope*>(2 * alignof(envelope)); }
+  // NOLINTEND(performance-no-int-to-ptr)
   static envelope* oldest_first(envelope* newest) noexcept;
-
-  struct alignas(envelope) mark {
-    char unused;
-  };
-  static inline mark marks[2];
 
   /// The newest envelope, `idle_mark()` or `closed_mark()`. Null if the mailbox is empty and the reader is not idle.
   std::atomic<envelope*> top_{nullptr};

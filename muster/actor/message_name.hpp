@@ -7,6 +7,8 @@
 #include <utility>
 #include <variant>
 
+#include "muster/actor/type_signature.hpp"
+
 namespace muster {
 
 namespace actor_kernel {
@@ -93,17 +95,26 @@ consteval bool may_run_inline() {
   return false;
 }
 
-/// Describes a message type at run time. Each type has one instance, whose address identifies the type.
+/// Describes a message type at run time. Each type has one instance in each binary; see `is_same_type`.
 struct message_type {
   std::string_view log_name;  ///< the `message_name`, or else the C++ name
   std::string_view name;      ///< the `message_name`; may be empty
   bool skips_dead_letter{false};
   bool may_run_inline{false};
+  type_signature signature{};
 };
+
+[[nodiscard]] bool is_same_type_in_two_binaries(const message_type& a, const message_type& b) noexcept;
+/// Says that two binaries have types with this `message_name` whose members differ. Any thread may call it.
+void keep_types_apart(std::string_view name);
+
+[[nodiscard]] inline bool is_same_type(const message_type& a, const message_type& b) noexcept {
+  return &a == &b || (a.signature.binary != b.signature.binary && is_same_type_in_two_binaries(a, b));
+}
 
 template <typename T>
 inline constexpr message_type type_of{message_name<T>.empty() ? compiler_name<T>() : message_name<T>, message_name<T>,
-                                      skips_dead_letter<T>(), may_run_inline<T>()};
+                                      skips_dead_letter<T>(), may_run_inline<T>(), signature_of<T>()};
 
 template <typename T>
 inline constexpr bool is_variant = false;

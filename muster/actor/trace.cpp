@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "muster/base/trim.hpp"
 
@@ -31,14 +32,35 @@ bool has_ids(const trace_context& context) {
   return context.span_id != 0 && (context.trace_id[0] != 0 || context.trace_id[1] != 0);
 }
 
-/// The state goes into headers and logs of other programs, so it must not hold a line break.
+/// Keys follow level 2 of the standard, which allows all those of level 1.
+bool is_state_entry(std::string_view key, std::string_view value) {
+  constexpr std::size_t part_bytes_max = 256;
+  constexpr std::string_view key_characters = "abcdefghijklmnopqrstuvwxyz0123456789_-*/@";
+  if (key.empty() || key.size() > part_bytes_max || value.empty() || value.size() > part_bytes_max) return false;
+  return key.find_first_not_of(key_characters) == key.npos && key.find_first_of("_-*/@") != 0 &&
+         std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~' && c != '='; });
+}
+
+bool is_well_formed(std::string_view state) {
+  constexpr std::size_t entries_max = 32;
+  std::set<std::string_view> keys;
+  while (!state.empty()) {
+    const std::string_view padded = state.substr(0, state.find(','));
+    state.remove_prefix(std::min(padded.size() + 1, state.size()));
+    const std::string_view entry = trim(padded, " \t");
+    if (entry.empty()) continue;
+    const std::string_view key = entry.substr(0, entry.find('='));
+    if (key == entry || !is_state_entry(key, entry.substr(key.size() + 1)) || !keys.insert(key).second) return false;
+  }
+  return keys.size() <= entries_max;
+}
+
 std::string_view usable_part(std::string_view state) {
   if (state.size() > trace_context::state_bytes_max) {
     const std::size_t last_comma = state.rfind(',', trace_context::state_bytes_max);
     state = state.substr(0, last_comma == std::string_view::npos ? 0 : last_comma);
   }
-  const bool is_printable = std::ranges::all_of(state, [](char c) { return (c >= ' ' && c <= '~') || c == '\t'; });
-  return is_printable ? state : std::string_view{};
+  return is_well_formed(state) ? state : std::string_view{};
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -46,30 +47,41 @@ struct shared_trace : boost::intrusive_ref_counter<shared_trace> {
 };
 using trace_ptr = boost::intrusive_ptr<const shared_trace>;
 
-/// Returns null if an id is 0. Cuts `state` to its limit, and drops it if it is not printable ASCII.
+/// Returns null if an id is 0. Cuts `state` to its limit, and drops it if it is malformed.
 [[nodiscard]] trace_ptr share(trace_context context);
 
-/// The place of the running code's trace. In a turn that is the actor's `work_context`, and otherwise the thread.
-[[nodiscard]] trace_ptr& trace_here() noexcept;
+/// The trace of the running code. In a turn that is the one of the actor's `work_context`, and otherwise the thread's.
+[[nodiscard]] const trace_ptr& trace_here() noexcept;
+/// Null outside a turn.
+[[nodiscard]] trace_ptr* trace_of_turn() noexcept;
+/// That of the newest `thread_scope` that this thread has begun, and that has not ended.
+[[nodiscard]] const trace_ptr& trace_of_thread() noexcept;
+
+/// A `trace_scope` outside a turn. In foreign coroutines, such scopes end in any order and on any thread.
+struct thread_scope : boost::intrusive_ref_counter<thread_scope> {
+  trace_ptr trace;
+  boost::intrusive_ptr<thread_scope> older;  ///< only the thread that has begun the scope uses it
+  std::atomic<bool> has_ended{false};
+};
 
 }  // namespace actor_kernel
 
 /// While it lives, each `tell`, `ask` and `run_blocking` of this thread or coroutine carries the trace. In an actor's
-/// coroutine it may live across a `co_await`.
+/// coroutine it may live across a `co_await`. In a foreign coroutine, pass the trace to `tell` or `ask` instead.
 class [[nodiscard]] trace_scope {
  public:
   /// With `std::nullopt`, or with an id that is 0, they carry no trace.
   explicit trace_scope(std::optional<trace_context> context)
       : trace_scope{context ? actor_kernel::share(*std::move(context)) : nullptr} {}
   /// Internal.
-  explicit trace_scope(actor_kernel::trace_ptr trace) noexcept
-      : outer_{std::exchange(actor_kernel::trace_here(), std::move(trace))} {}
+  explicit trace_scope(actor_kernel::trace_ptr trace) noexcept;
   trace_scope(const trace_scope&) = delete;
   trace_scope& operator=(const trace_scope&) = delete;
-  ~trace_scope() { actor_kernel::trace_here() = std::move(outer_); }
+  ~trace_scope();
 
  private:
-  actor_kernel::trace_ptr outer_;
+  actor_kernel::trace_ptr outer_;                               // in a turn
+  boost::intrusive_ptr<actor_kernel::thread_scope> on_thread_;  // elsewhere
 };
 
 }  // namespace muster

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -46,10 +47,38 @@ TEST(a_tracestate, keeps_the_entries_that_fit_and_no_line_break) {
     const trace_scope traced{trace_context{.trace_id = {0, 1}, .span_id = 1, .state = state}};
     return current_trace().value().state;
   };
-  const std::string largest = "a=" + std::string(trace_context::state_bytes_max - 2, 'x');
+  const std::string largest = "a=" + std::string(256, 'x') + ",z=" + std::string(251, 'x');
   EXPECT_EQ(kept(largest + ",b=2"), largest);
-  EXPECT_EQ(kept(largest + "x"), "");
+  EXPECT_EQ(kept(largest + "x"), largest.substr(0, 258));
   EXPECT_EQ(kept("a=1\r\nHost: b"), "");
+}
+
+TEST(a_tracestate, that_is_malformed_is_dropped) {
+  for (const char* state : {"junk", "a=", "=1", "A=1", "_a=1", "a b=1", "a=1=2", "a=1,a=2", "a=1,junk"}) {
+    EXPECT_EQ(trace_context::parse(sample, state).value().state, "") << state;
+  }
+  EXPECT_EQ(trace_context::parse(sample, "7@shop=a b ,, ot=th:8").value().state, "7@shop=a b ,, ot=th:8");
+}
+
+TEST(scopes_that_overlap, leave_no_trace_behind) {
+  std::deque<trace_scope> sessions;
+  for (std::uint64_t number = 1; number <= 3; ++number) sessions.emplace_back(numbered(number));
+  sessions.pop_front();
+  EXPECT_EQ(span_here(), 3U);
+  sessions.pop_back();
+  EXPECT_EQ(span_here(), 2U);
+  sessions.clear();
+  EXPECT_FALSE(current_trace());
+}
+
+TEST(scopes_that_overlap, for_ever_do_not_pile_up) {
+  const auto trace = actor_kernel::share(numbered(1));
+  std::deque<trace_scope> sessions;
+  for (int i = 0; i < 1000; ++i) {
+    sessions.emplace_back(trace);
+    if (sessions.size() > 3) sessions.pop_front();
+  }
+  EXPECT_LT(trace->use_count(), 20U);
 }
 
 struct work {
@@ -71,6 +100,15 @@ class a_trace : public ::testing::Test {
   std::vector<std::uint64_t> seen_;
   testing::test_system env_;
 };
+
+TEST_F(a_trace, can_be_given_to_a_tell_and_an_ask) {
+  const auto worker = env_.system.spawn<work>("", [this](const work&) { return seen_.emplace_back(span_here()); });
+  worker.tell(numbered(1), {});
+  (void)env_.system.ask(numbered(2), worker, work{});
+  worker.tell({});
+  env_.executor->advance(1s);
+  EXPECT_EQ(seen_, (std::vector<std::uint64_t>{1, 2, 0}));
+}
 
 TEST_F(a_trace, follows_a_tell_and_no_later_message_or_timer) {
   const auto last = env_.system.spawn<int>("", [this](auto& self, int number) {

@@ -66,7 +66,8 @@ std::optional<running_handler> turn_watch::handler_of(const watched_thread& thre
   if (actor == nullptr) return std::nullopt;
   const message_type& operation = *thread.operation_.load(std::memory_order_acquire);
   const bool was_seen = thread.operation_count_.load(std::memory_order_relaxed) == thread.seen_count_;
-  return running_handler{actor, shown_name(operation), was_seen ? now - thread.seen_since_ : duration{0}};
+  const bool is_shared = actor->turns() != turn_kind::blocking && actor->turns() != turn_kind::own_thread;
+  return running_handler{actor, shown_name(operation), was_seen ? now - thread.seen_since_ : duration{0}, is_shared};
 }
 
 std::vector<running_handler> turn_watch::running_handlers(instant now) const {
@@ -109,6 +110,7 @@ instant turn_watch::check(instant now) {
 
 void turn_watch::report_start(slow_turn turn, instant now) {
   ++slow_count_;
+  if (turn.handler.is_shared) ++slow_shared_count_;
   if (now >= window_end_) {
     window_end_ = now + window_length;
     lines_in_window_ = 0;

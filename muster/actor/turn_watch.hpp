@@ -72,6 +72,7 @@ class turn_watch {
   [[nodiscard]] instant check(instant now);
   [[nodiscard]] std::vector<running_handler> running_handlers(instant now) const;
   [[nodiscard]] std::uint64_t slow_count() const noexcept { return slow_count_; }
+  [[nodiscard]] std::uint64_t slow_shared_count() const noexcept { return slow_shared_count_; }
 
  private:
   struct slow_turn {
@@ -86,6 +87,7 @@ class turn_watch {
 
   std::atomic<duration> limit_;
   std::atomic<std::uint64_t> slow_count_{0};
+  std::atomic<std::uint64_t> slow_shared_count_{0};
   guarded<std::vector<watched_thread*>> threads_;
 
   // Only `check` uses these.

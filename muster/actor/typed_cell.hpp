@@ -99,7 +99,7 @@ class typed_cell final : public cell {
 
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     if (const auto found = select_acceptor<M, typed_cell>(type)) return found;
-    if (&type == &type_of<slot_token<M>>) {
+    if (is_same_type(type, type_of<slot_token<M>>)) {
       return reinterpret_cast<erased_acceptor>(&typed_cell::template accept_token<M>);
     }
     if constexpr (is_variant<M>) return find_token_acceptor(type, static_cast<const M*>(nullptr));
@@ -116,7 +116,7 @@ class typed_cell final : public cell {
   [[nodiscard]] static erased_acceptor find_token_acceptor(const message_type& type,
                                                            const std::variant<As...>*) noexcept {
     erased_acceptor found = nullptr;
-    (void)((&type == &type_of<slot_token<As>> &&
+    (void)((is_same_type(type, type_of<slot_token<As>>) &&
             (found = reinterpret_cast<erased_acceptor>(&typed_cell::template accept_token<As>), true)) ||
            ...);
     return found;

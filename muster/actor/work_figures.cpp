@@ -21,8 +21,15 @@ std::string_view to_string(work_kind kind) noexcept {
   return "unknown";
 }
 
-work_figures& figure_table::of(work_kind kind, std::string_view name) {
-  return figures_.with([&](auto& by_kind) -> work_figures& {
+ask_outcome outcome_of_ask(const error& cause) noexcept {
+  if (cause.code == errc::timed_out) return ask_outcome::timed_out;
+  if (cause.has_reached_no_handler) return ask_outcome::refused;
+  return cause.code == errc::unavailable ? ask_outcome::unavailable : ask_outcome::error;
+}
+
+template <typename Figures>
+Figures& figure_table<Figures>::of(work_kind kind, std::string_view name) {
+  return figures_.with([&](auto& by_kind) -> Figures& {
     figures_by_name& known = by_kind[kind];
     if (const auto found = known.find(name); found != known.end()) return found->second;
     const auto [entry, is_new] = known.try_emplace(std::string{known.size() < names_max ? name : other_names});
@@ -34,8 +41,9 @@ work_figures& figure_table::of(work_kind kind, std::string_view name) {
   });
 }
 
-std::vector<const work_figures*> figure_table::all() const {
-  std::vector<const work_figures*> out;
+template <typename Figures>
+std::vector<const Figures*> figure_table<Figures>::all() const {
+  std::vector<const Figures*> out;
   figures_.with([&](const auto& by_kind) {
     for (const auto& [kind, known] : by_kind) {
       for (const auto& [name, figures] : known) out.push_back(&figures);
@@ -43,5 +51,8 @@ std::vector<const work_figures*> figure_table::all() const {
   });
   return out;
 }
+
+template class figure_table<work_figures>;
+template class figure_table<ask_figures>;
 
 }  // namespace muster::actor_kernel

@@ -13,6 +13,7 @@
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/request_outcome.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
 
 namespace muster::actor_kernel {
 
@@ -48,7 +49,26 @@ struct work_figures {
   std::atomic<std::uint64_t> queued{0};  ///< the messages in mailboxes
 };
 
-/// All `work_figures` of an actor system. None is ever removed, so their number is bounded. Thread-safe.
+/// See docs/reference/actor-metrics.md#asks.
+enum class ask_outcome : std::uint8_t { answered, error, no_actor, refused, timed_out, unavailable };
+inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "error",     "no_actor",
+                                                                   "refused",  "timed_out", "unavailable"};
+/// Never `no_actor`, which only a router knows.
+[[nodiscard]] ask_outcome outcome_of_ask(const error& cause) noexcept;
+
+/// What has become of this node's asks of one service, singleton or kind of entities. Thread-safe.
+struct ask_figures {
+  void count(ask_outcome outcome) noexcept {
+    outcomes[static_cast<std::size_t>(outcome)].fetch_add(1, std::memory_order_relaxed);
+  }
+
+  work_kind kind{};
+  std::string_view name;
+  std::array<std::atomic<std::uint64_t>, ask_outcome_names.size()> outcomes{};
+};
+
+/// All figures of one type in an actor system. None is ever removed, so their number is bounded. Thread-safe.
+template <typename Figures>
 class figure_table {
  public:
   /// A program may make a key for each customer. Beyond this many names of one kind, all share `other_names`.
@@ -56,12 +76,12 @@ class figure_table {
   static constexpr std::string_view other_names = "(other)";
 
   /// The result lives as long as the table.
-  [[nodiscard]] work_figures& of(work_kind kind, std::string_view name);
+  [[nodiscard]] Figures& of(work_kind kind, std::string_view name);
   /// Sorted by kind and name.
-  [[nodiscard]] std::vector<const work_figures*> all() const;
+  [[nodiscard]] std::vector<const Figures*> all() const;
 
  private:
-  using figures_by_name = std::map<std::string, work_figures, std::less<>>;
+  using figures_by_name = std::map<std::string, Figures, std::less<>>;
 
   guarded<std::map<work_kind, figures_by_name>> figures_;
 };

@@ -1,5 +1,4 @@
 # A parent project without Boost.JSON or libcurl gets no muster::arbiter. The registry requires both.
-find_package(Boost 1.81 QUIET COMPONENTS json)
 if(NOT TARGET Boost::json OR NOT TARGET muster_curl)
   return()
 endif()

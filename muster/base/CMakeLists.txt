@@ -1,2 +1,2 @@
-muster_folder(TOGETHER BUSY LIBRARIES fmt::fmt Boost::headers)
-target_include_directories(muster_base SYSTEM PUBLIC $<BUILD_INTERFACE:${TL_EXPECTED_INCLUDE_DIR}>)
+muster_folder(TOGETHER BUSY LIBRARIES fmt::fmt Boost::headers ${MUSTER_BOOST_PARTS})
+muster_use_expected(muster_base PUBLIC)

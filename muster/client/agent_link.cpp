@@ -20,6 +20,12 @@ std::string given_or_variable(const std::string& given, const char* name) {
   return std::string{trim(value != nullptr ? value : "", " \t\r\n")};
 }
 
+/// A program that comes from Consul may rely on that one's variables.
+void warn_if_unused(const agent_link& link, const char* variable, const std::string& given, const char* own_variable) {
+  if (given_or_variable({}, variable).empty() || !given_or_variable(given, own_variable).empty()) return;
+  link.write(event{severity::warning, "variable_not_used"}.with("name", variable).with("instead", own_variable));
+}
+
 }  // namespace
 
 result<agent_access> find_agent(const agent_options& given, std::string_view address_source) {
@@ -46,6 +52,8 @@ result<agent_link> agent_link::make(const agent_options& options) {
   if (!access) return fail(std::move(access).error());
   agent_link out{*std::move(access), options.log != nullptr ? *options.log : standard_error_log()};
   if (const auto client = out.try_make_client(); !client) return fail(client.error());
+  warn_if_unused(out, "CONSUL_HTTP_ADDR", options.address, "MUSTER_ADDR");
+  warn_if_unused(out, "CONSUL_HTTP_TOKEN", options.token, "MUSTER_TOKEN");
   return out;
 }
 

@@ -32,6 +32,7 @@ class agent_link {
   /// if the request was sent and got no answer, and `permission_denied` if the token does not suffice.
   [[nodiscard]] result<curl::http_response> call(curl::http_client& client, curl::http_request request,
                                                  duration timeout) const;
+  [[nodiscard]] bool has_token() const noexcept { return !access_.token.empty(); }
   /// Whether the last call of any thread has just waited in vain.
   [[nodiscard]] bool is_hanging() const;
   /// Equal for links that call the same agent in the same way.

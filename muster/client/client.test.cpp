@@ -28,6 +28,35 @@ bool shows(const service_watch& watch, std::size_t count, bool is_stale = false)
   });
 }
 
+TEST(a_list_that_acls_filter, is_not_empty_without_a_word) {
+  fake_agent server;
+  server.list({}, "X-Consul-Default-Acl-Policy: deny\r\n");
+  const auto anonymous = server.client().follow("web");
+  EXPECT_TRUE(server.log.wait_for("service_list_filtered", "service=web", "without a token"));
+  const auto weak = server.client("secret").follow("db");
+  server.list({1}, "X-Consul-Results-Filtered-By-ACLs: true\r\n");
+  EXPECT_TRUE(server.log.wait_for("service_list_filtered", "service=db", "may not read"));
+}
+
+// NOLINTBEGIN(concurrency-mt-unsafe): the test has one thread
+TEST(the_variables_of_consul, are_not_ignored_silently) {
+  tests::event_recorder log;
+  const std::vector<std::string> names{"CONSUL_HTTP_ADDR", "CONSUL_HTTP_TOKEN"};
+  for (const auto& name : names) ::setenv(name.c_str(), "secret", /*replace=*/1);
+  const agent with_defaults{{.log = &log}};
+  const agent with_its_own{{"127.0.0.1:1", "own", "", &log}};
+  for (const auto& name : names) ::unsetenv(name.c_str());
+  EXPECT_EQ(log.values("variable_not_used", "name"), names);
+  EXPECT_THAT(log.lines(), ::testing::Each(::testing::Not(HasSubstr("secret"))));
+}
+// NOLINTEND(concurrency-mt-unsafe)
+
+TEST(a_huge_answer, is_an_error_and_does_not_use_up_the_memory) {
+  std::string zeros = "0,";
+  while (zeros.size() < 30'000'000) zeros += zeros;
+  EXPECT_EQ(read_instances("[" + zeros + "0]").error().code, errc::limit_exceeded);
+}
+
 TEST(an_offer, is_registered_renewed_and_deregistered_with_the_token) {
   fake_agent server;
   {

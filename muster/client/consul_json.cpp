@@ -4,7 +4,7 @@
 #include <limits>
 #include <tuple>
 
-#include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
 #include <boost/json/value.hpp>
 #include <boost/json/value_from.hpp>
 
@@ -14,6 +14,36 @@ namespace muster::client {
 namespace {
 
 namespace json = boost::json;
+
+constexpr std::size_t answer_instances_max = 200'000;
+
+/// A parsed document can be dozens of times as large as its text.
+class bounded_memory final : public json::memory_resource {
+  static constexpr std::size_t block_overhead = 16;
+
+  void* do_allocate(std::size_t size, std::size_t /*alignment*/) override {
+    if (size + block_overhead > bytes_left_) throw std::bad_alloc{};
+    bytes_left_ -= size + block_overhead;
+    return ::operator new(size);
+  }
+  void do_deallocate(void* block, std::size_t size, std::size_t /*alignment*/) override {
+    bytes_left_ += size + block_overhead;
+    ::operator delete(block);
+  }
+  [[nodiscard]] bool do_is_equal(const json::memory_resource& other) const noexcept override { return this == &other; }
+
+  std::size_t bytes_left_{std::size_t{256} << 20U};
+};
+
+/// Returns null unless the text is JSON.
+json::value parse_in(bounded_memory& memory, std::string_view text) {
+  json::parser parser{&memory};
+  parser.reset(&memory);
+  boost::system::error_code failure;
+  parser.write(text, failure);
+  if (failure) return nullptr;
+  return parser.release();
+}
 
 /// Returns null for a missing member.
 const json::value& member_at(const json::value& root, std::string_view pointer) {
@@ -35,6 +65,7 @@ service_instance instance_of(const json::value& entry) {
                        .id = text_of(member_at(entry, "/Service/ID"))};
   if (out.address.empty()) out.address = text_of(member_at(entry, "/Node/Address"));
   if (const auto* tags = member_at(entry, "/Service/Tags").if_array()) {
+    out.tags.reserve(tags->size());
     for (const auto& tag : *tags) out.tags.push_back(text_of(tag));
   }
   if (const auto* meta = member_at(entry, "/Service/Meta").if_object()) {
@@ -61,12 +92,15 @@ std::string registration_body(const service_instance& instance, duration ttl, co
                                      {"Check", check}});
 }
 
-result<std::vector<service_instance>> read_instances(std::string_view body) {
-  boost::system::error_code ignored;
-  const auto answer = json::parse(body, ignored);
+result<std::vector<service_instance>> read_instances(std::string_view body) try {
+  bounded_memory memory;
+  const auto answer = parse_in(memory, body);
   const auto has_service = [](const json::value& entry) { return member_at(entry, "/Service").is_object(); };
   if (!answer.is_array() || !std::ranges::all_of(answer.get_array(), has_service)) {
     return fail(errc::incompatible, "the answer is no list of instances, so MUSTER_ADDR may not lead to an agent");
+  }
+  if (answer.get_array().size() > answer_instances_max) {
+    return fail(errc::limit_exceeded, "the answer has more than {} instances", answer_instances_max);
   }
   std::vector<service_instance> out;
   for (const auto& entry : answer.get_array()) {
@@ -75,6 +109,8 @@ result<std::vector<service_instance>> read_instances(std::string_view body) {
   // Ids are unique only within one agent.
   std::ranges::sort(out, {}, [](const service_instance& one) { return std::tie(one.id, one.address, one.port); });
   return out;
+} catch (const std::bad_alloc&) {
+  return fail(errc::limit_exceeded, "the answer of {} bytes needs too much memory", body.size());
 }
 
 }  // namespace muster::client

@@ -61,6 +61,7 @@ class follower::query_loop {
     if (!answer) return fail(std::move(answer).error());
     auto instances = read_instances(answer->body);
     if (!instances) return fail(std::move(instances).error());
+    warn_if_filtered(*answer, instances->empty());
     index_ = answer->headers["x-consul-index"];
     return service_view{*std::move(instances), answer->headers["x-muster-stale"] == "true"};
   }
@@ -97,6 +98,18 @@ class follower::query_loop {
       publish({view_->instances, /*is_stale=*/true}, /*is_answer=*/false);
     }
     return pause;
+  }
+
+  /// Consul admits that it has filtered an answer only to a caller with a token.
+  void warn_if_filtered(curl::http_response& answer, bool is_empty) {
+    const auto warn = [this](const char* why) {
+      write_once(event{severity::warning, "service_list_filtered"}, {errc::permission_denied, why}, logged_filter_);
+    };
+    if (answer.headers["x-consul-results-filtered-by-acls"] == "true") {
+      warn("the agent hides instances, because the token may not read the service or their nodes");
+    } else if (is_empty && !link_->has_token() && answer.headers["x-consul-default-acl-policy"] == "deny") {
+      warn("the agent may hide instances from a program without a token; MUSTER_TOKEN gives it one");
+    }
   }
 
   void write_once(event entry, const error& cause, std::string& logged) {
@@ -142,6 +155,7 @@ class follower::query_loop {
   int quick_answers_{0};  ///< in a row, and without news
   std::string logged_failure_;
   std::string logged_wake_failure_;
+  std::string logged_filter_;
 
   std::mutex mutex_;  ///< guards the members below; the loop's own thread reads them without it
   std::condition_variable_any changed_;

@@ -12,24 +12,29 @@ namespace {
 using actor_kernel::executor_figures;
 using actor_kernel::work_figures;
 
-void write_requests(metrics_text& out, const std::vector<const work_figures*>& all) {
-  const auto labels = [](const work_figures* figures) {
-    return metric_label("kind", to_string(figures->kind)) + ',' + metric_label("name", figures->name);
-  };
-  out.begin("requests_total", "The messages for a service, a singleton or entities, by what has become of them.");
-  for (const work_figures* const figures : all) {
-    for (std::size_t i = 0; i < request_outcome_names.size(); ++i) {
-      out.sample(labels(figures) + ',' + metric_label("outcome", request_outcome_names[i]),
+std::string kind_and_name(const auto* figures) {
+  return metric_label("kind", to_string(figures->kind)) + ',' + metric_label("name", figures->name);
+}
+
+void write_outcomes(metrics_text& out, const auto& all, std::span<const std::string_view> names) {
+  for (const auto* const figures : all) {
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      out.sample(kind_and_name(figures) + ',' + metric_label("outcome", names[i]),
                  figures->outcomes[i].load(std::memory_order_relaxed));
     }
   }
+}
+
+void write_requests(metrics_text& out, const std::vector<const work_figures*>& all) {
+  out.begin("requests_total", "The messages for a service, a singleton or entities, by what has become of them.");
+  write_outcomes(out, all, request_outcome_names);
   out.begin_histogram("request_wait_seconds", "How long they have waited on this node.");
-  for (const work_figures* const figures : all) out.sample(labels(figures), figures->wait_time);
+  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->wait_time);
   out.begin_histogram("request_handler_seconds", "How long their handlers have taken.");
-  for (const work_figures* const figures : all) out.sample(labels(figures), figures->handler_time);
+  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->handler_time);
   out.begin("queued_requests", "Those that are in mailboxes now.");
   for (const work_figures* const figures : all) {
-    out.sample(labels(figures), figures->queued.load(std::memory_order_relaxed));
+    out.sample(kind_and_name(figures), figures->queued.load(std::memory_order_relaxed));
   }
 }
 
@@ -47,15 +52,24 @@ void write_threads(metrics_text& out, const executor_figures& threads) {
       .sample({}, threads.blocked_turns);
   out.begin("slow_turns_total", "The turns that have taken longer than cluster.slow-turn.")
       .sample({}, threads.slow_turns);
+  out.begin("slow_shared_turns_total", "Those of them that have held a shared thread.")
+      .sample({}, threads.slow_shared_turns);
   duration longest{0};
-  for (const auto& handler : threads.handlers) longest = std::max(longest, handler.running_for);
+  duration longest_shared{0};
+  for (const auto& handler : threads.handlers) {
+    longest = std::max(longest, handler.running_for);
+    if (handler.is_shared) longest_shared = std::max(longest_shared, handler.running_for);
+  }
   out.begin("longest_turn_seconds", "How long the oldest running handler has held its thread.").sample({}, longest);
+  out.begin("longest_shared_turn_seconds", "The same for the shared threads.").sample({}, longest_shared);
 }
 
 }  // namespace
 
 void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel) {
   write_requests(out, kernel.instruments().figures.all());
+  out.begin("asks_total", "The asks that this node has made, by what the caller has got.");
+  write_outcomes(out, kernel.instruments().asks.all(), actor_kernel::ask_outcome_names);
   // A node's handle may outlive the system, and with it the executor.
   write_threads(out, kernel.has_stopped() ? executor_figures{} : kernel.executor().thread_figures());
 }

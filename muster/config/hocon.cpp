@@ -1,10 +1,13 @@
 #include "muster/config/hocon.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 #include "muster/config/hocon_string.hpp"
 #include "muster/config/text_cursor.hpp"
@@ -350,6 +353,11 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
   if (text.size() > bounds.text_bytes_max) {
     return fail(errc::invalid_argument, "{} has {} bytes; a configuration may have at most {}", source, text.size(),
                 bounds.text_bytes_max);
+  }
+  std::string with_line_feeds;
+  if (trim_back(text, "\r\n").find('\n') == std::string_view::npos) {  // its lines may end with CR
+    std::ranges::replace_copy(text, std::back_inserter(with_line_feeds), '\r', '\n');
+    text = with_line_feeds;
   }
   if (const std::size_t valid_bytes = utf8_prefix_length(text); valid_bytes < text.size()) {
     text_cursor cursor{text};

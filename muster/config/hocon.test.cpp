@@ -33,6 +33,10 @@ TEST(hocon, nested_and_dotted_names_give_the_same_full_names) {
   EXPECT_THAT(read("{ cluster: { name: shop }\n cluster.receptionist { gossip-interval: 1s } }"), expected);
 }
 
+TEST(hocon, a_comment_does_not_swallow_a_file_whose_lines_end_with_cr) {
+  EXPECT_THAT(read("# the shop\ra = 1\rb = 2\r"), ElementsAre(Pair("a", "1"), Pair("b", "2")));
+}
+
 TEST(hocon, accepts_json) {
   const auto values = read(R"({
   "cluster" : {

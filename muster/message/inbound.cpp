@@ -34,6 +34,8 @@ void add_inbound(const inbound_type& entry) {
   const bool is_same =
       registered.cpp_name == entry.cpp_name &&
       (registered.decode_and_deliver == entry.decode_and_deliver || !is_in_unnamed_namespace(entry.cpp_name));
+  const bool has_two_shapes = registered.shape != entry.shape && registered.shape != nullptr && entry.shape != nullptr;
+  if (has_two_shapes && registered.shape() != entry.shape()) actor_kernel::keep_types_apart(entry.name);
   if (is_same) return;
   const auto explanation =
       fmt::format("two message types have the name '{}': {} and {}; give one of them another message_name", entry.name,

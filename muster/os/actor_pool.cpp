@@ -121,6 +121,7 @@ duration actor_pool::blocking_delay() const { return parts_->shared.blocking_del
 actor_kernel::executor_figures actor_pool::thread_figures() const {
   actor_kernel::executor_figures out = parts_->shared.figures();
   out.slow_turns = parts_->watch.slow_count();
+  out.slow_shared_turns = parts_->watch.slow_shared_count();
   out.handlers = parts_->watch.running_handlers(now());
   return out;
 }

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "muster/base/invariant.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::os {
 
@@ -24,12 +25,8 @@ result<std::unique_ptr<line_reader>> line_reader::start(options settings) {
 
 line_reader::line_reader(options settings, file_descriptor stop_fd)
     : options_{std::move(settings)}, stop_fd_{std::move(stop_fd)} {
-  thread_ = std::thread{[this] {
-    sigset_t all_signals;
-    sigfillset(&all_signals);
-    pthread_sigmask(SIG_SETMASK, &all_signals, nullptr);
-    run();
-  }};
+  const scoped_signal_block signal_block;
+  thread_ = std::thread{[this] { run(); }};
   pthread_setname_np(thread_.native_handle(), "input");
 }
 

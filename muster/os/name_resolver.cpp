@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "muster/os/file.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::os {
 namespace {
@@ -87,14 +88,8 @@ struct name_resolver::state {
 };
 
 name_resolver::name_resolver() : state_{std::make_shared<state>()} {
-  // Block all signals while starting the thread, which inherits the mask. A signal must reach only the thread
-  // that waits for it (`signal_listener` in signals.hpp).
-  sigset_t all_signals;
-  sigset_t old_mask;
-  sigfillset(&all_signals);
-  pthread_sigmask(SIG_SETMASK, &all_signals, &old_mask);
+  const scoped_signal_block signal_block;
   thread_ = std::thread{[shared = state_] { work(shared); }};
-  pthread_sigmask(SIG_SETMASK, &old_mask, nullptr);
   pthread_setname_np(thread_.native_handle(), "names");
 }
 

@@ -14,6 +14,7 @@
 
 #include "muster/base/invariant.hpp"
 #include "muster/os/file.hpp"
+#include "muster/os/thread_start.hpp"
 
 namespace muster::os {
 namespace {
@@ -63,10 +64,8 @@ result<signal_listener> signal_listener::start(const std::vector<int>& signals, 
   if (out.signal_fd_ < 0 || out.stop_fd_ < 0) {
     return fail(errc::io_error, "cannot wait for signals: {}", system_message(errno));
   }
+  const scoped_signal_block signal_block;
   out.thread_ = std::thread{[signal_fd = out.signal_fd_, stop_fd = out.stop_fd_, on_signal = std::move(on_signal)] {
-    sigset_t all_signals;
-    sigfillset(&all_signals);
-    pthread_sigmask(SIG_SETMASK, &all_signals, nullptr);
     dispatch_signals(signal_fd, stop_fd, on_signal);
   }};
   pthread_setname_np(out.thread_.native_handle(), "signals");

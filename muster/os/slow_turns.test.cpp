@@ -48,6 +48,9 @@ TEST_P(a_slow_turn_on, is_logged_with_its_message_while_it_still_blocks) {
   (void)system_.ask(baker, bake{}, test_timeout);
   expect_named("/user/baker#", "test.slow_turns.bake");
   EXPECT_GE(pool_->thread_figures().slow_turns, 1U);
+  if (GetParam() == actor_threads::shared) {
+    EXPECT_GE(pool_->thread_figures().slow_shared_turns, 1U);
+  }
 }
 
 TEST_F(a_slow_turn, after_co_await_is_logged_with_the_message_of_its_coroutine) {
@@ -84,6 +87,7 @@ TEST_F(a_slow_turn, of_many_actors_at_once_is_counted_but_does_not_flood_the_log
     system_.spawn<bake>({.threads = actor_threads::blocking}, [this](bake) { opened_.wait(); }).tell({});
   }
   EXPECT_TRUE(tests::eventually([&] { return pool_->thread_figures().slow_turns >= count; }));
+  EXPECT_LT(pool_->thread_figures().slow_shared_turns, count);
   EXPECT_EQ(pool_->thread_figures().blocking.running_turns, count);
   door_.set_value();
   EXPECT_TRUE(system_.shutdown(test_timeout));

@@ -57,7 +57,7 @@ class strand final : public executor {
     duration longest_turn{};
   };
 
-  /// Starts the thread, with all signals blocked in it.
+  /// Starts the thread, under a `scoped_signal_block`.
   explicit strand(options settings);
   /// Calls `stop`.
   ~strand() override;

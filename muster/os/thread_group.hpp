@@ -15,7 +15,7 @@ namespace muster::os {
 /// `join` joins the last. So a thread that still has work to do never waits for another thread's exit. That matters
 /// because an exit runs thread-local destructors, which may be slow.
 ///
-/// The threads block all signals (signals.hpp), but the programs that they start do not (started_programs.hpp). The
+/// The threads block signals (thread_start.hpp), but the programs that they start do not (started_programs.hpp). The
 /// class is thread-safe.
 class thread_group {
  public:

@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <chrono>
@@ -39,15 +40,15 @@ class thread_parker {
   }
   /// Sleeps until `release` or the timeout. Call it without the lock.
   void sleep(std::optional<duration> timeout) noexcept {
-    timespec futex_timeout{};
-    if (timeout) {
-      const auto whole_seconds = std::chrono::duration_cast<std::chrono::seconds>(*timeout);
-      futex_timeout = {.tv_sec = whole_seconds.count(), .tv_nsec = (*timeout - whole_seconds).count()};
-    }
-    while (!is_released()) {
+    const instant start = timeout ? now() : instant{};
+    for (duration left = timeout.value_or(duration{0}); !is_released();) {
+      const auto whole_seconds = std::chrono::duration_cast<std::chrono::seconds>(left);
+      const timespec futex_timeout{.tv_sec = whole_seconds.count(), .tv_nsec = (left - whole_seconds).count()};
       const long status =
           syscall(SYS_futex, &is_released_, FUTEX_WAIT_PRIVATE, 0, timeout ? &futex_timeout : nullptr, nullptr, 0);
-      if (status != 0 && errno == ETIMEDOUT) return;
+      if (status == 0 || !timeout) continue;
+      if (errno == ETIMEDOUT) return;
+      left = std::max(*timeout - (now() - start), duration{0});  // a profiler's signals must not prolong the sleep
     }
   }
 

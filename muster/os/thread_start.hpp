@@ -9,15 +9,26 @@
 
 namespace muster::os {
 
-/// Blocks all signals in the current thread while this object exists. Threads started meanwhile inherit the mask, so
-/// signals reach only the thread of the `signal_listener` (signals.hpp).
+inline sigset_t all_signals() noexcept {
+  sigset_t out;
+  sigfillset(&out);
+  return out;
+}
+
+/// All but those that are meant for the thread that causes them: its faults, and the ticks of a profiler. If a fault's
+/// signal is blocked, the kernel ends the process without calling the handler.
+inline sigset_t signals_for_the_process() noexcept {
+  sigset_t out = all_signals();
+  for (const int own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS, SIGPROF, SIGVTALRM}) sigdelset(&out, own);
+  return out;
+}
+
+/// Blocks signals in the current thread while this object exists. Threads started meanwhile inherit the mask, so these
+/// signals reach only the program's own threads, or the `signal_listener` (signals.hpp).
 class scoped_signal_block {
  public:
-  scoped_signal_block() {
-    sigset_t all_signals;
-    sigfillset(&all_signals);
-    pthread_sigmask(SIG_SETMASK, &all_signals, &old_mask_);
-  }
+  scoped_signal_block() : scoped_signal_block{signals_for_the_process()} {}
+  explicit scoped_signal_block(const sigset_t& blocked) { pthread_sigmask(SIG_SETMASK, &blocked, &old_mask_); }
   scoped_signal_block(const scoped_signal_block&) = delete;
   scoped_signal_block& operator=(const scoped_signal_block&) = delete;
   ~scoped_signal_block() { pthread_sigmask(SIG_SETMASK, &old_mask_, nullptr); }

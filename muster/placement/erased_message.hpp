@@ -98,7 +98,7 @@ void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
     [&]<typename... As>(std::type_identity<std::variant<As...>>) {
       (deliver_as<As, M>(item, receiver), ...);
     }(std::type_identity<T>{});
-  } else if (item.type() == &actor_kernel::type_of<T>) {
+  } else if (is_same_type(*item.type(), actor_kernel::type_of<T>)) {
     auto& typed = static_cast<typed_message<T>&>(item);
     if constexpr (actor_kernel::accepts_message<M, T>) {
       static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widen<M>(typed.take()));

@@ -52,6 +52,12 @@ tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecod
 
 actor_kernel::endpoint_ptr key_endpoint::mailbox_owner() { return dispatcher_->local_actor(*this); }
 
+void key_endpoint::count_ask(const error* failure) const noexcept {
+  if (auto* const asks = dispatcher_->setup().asks) {
+    asks->count(failure != nullptr ? actor_kernel::outcome_of_ask(*failure) : actor_kernel::ask_outcome::answered);
+  }
+}
+
 bool key_endpoint::has_room() const { return dispatcher_->has_room(*this); }
 
 tell_outcome key_endpoint::send(erased_message_ptr& item, on_refusal refusal_mode) {

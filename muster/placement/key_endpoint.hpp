@@ -65,6 +65,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] actor_kernel::endpoint_ptr mailbox_owner() override;
   [[nodiscard]] bool has_room() const override;
   [[nodiscard]] bool stands_for_key() const noexcept override { return true; }
+  void count_ask(const error* failure) const noexcept override;
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
   void add_watcher(const actor_kernel::endpoint_ptr&) override {}
   void remove_watcher(const actor_kernel::endpoint_ptr&) override {}

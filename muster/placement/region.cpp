@@ -34,10 +34,11 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
 
   const std::string actor_name = fmt::format("{}/{}", is_singleton ? "singleton" : "entities", name);
   using actor_kernel::work_kind;
-  auto& figures =
-      system.kernel()->instruments().figures.of(is_singleton ? work_kind::singleton : work_kind::entities, name);
-  dispatcher_ = std::make_shared<dispatcher>(region_setup{
-      system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types, &figures});
+  const auto work = is_singleton ? work_kind::singleton : work_kind::entities;
+  auto& instruments = system.kernel()->instruments();
+  dispatcher_ = std::make_shared<dispatcher>(
+      region_setup{system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types,
+                   &instruments.figures.of(work, name), &instruments.asks.of(work, name)});
   const spawn_options as_brief{.name = actor_name, .is_brief = true};
   actor_ref<cluster::tenant_news> new_actor;
   if (cluster_node->is_guest()) {

@@ -27,6 +27,7 @@ struct region_setup {
   placement_options options;
   key_endpoint::accepted_types types;
   actor_kernel::work_figures* figures{nullptr};
+  actor_kernel::ask_figures* asks{nullptr};
 };
 
 }  // namespace muster::placement

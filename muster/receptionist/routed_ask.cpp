@@ -105,6 +105,16 @@ void routed_ask::give_up_unsent(error cause) {
   give_up(with_fate(std::move(cause), actor_kernel::request_fate::not_delivered));
 }
 
+actor_kernel::ask_figures& routed_ask::figures_of(std::string_view key) const {
+  return kernel_->instruments().asks.of(actor_kernel::work_kind::service, key);
+}
+
+void routed_ask::count(actor_kernel::ask_figures& figures, const error* failure) const {
+  using actor_kernel::ask_outcome;
+  const auto outcome = failure != nullptr ? actor_kernel::outcome_of_ask(*failure) : ask_outcome::answered;
+  figures.count(outcome == ask_outcome::refused && !has_routee() ? ask_outcome::no_actor : outcome);
+}
+
 error routed_ask::last_error() const { return last_refusal_ && has_routee() ? *last_refusal_ : no_actor_error(); }
 
 }  // namespace muster::receptionist

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "muster/actor/actor.hpp"
+#include "muster/actor/work_figures.hpp"
 
 namespace muster::receptionist {
 
@@ -42,6 +43,9 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   virtual void give_up(error cause) = 0;
 
   void handle_refusal(const any_ref& routee, error cause);
+  [[nodiscard]] actor_kernel::ask_figures& figures_of(std::string_view key) const;
+  /// `failure` is null if the ask was answered.
+  void count(actor_kernel::ask_figures& figures, const error* failure) const;
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   actor_kernel::cell* const asker_;
@@ -93,10 +97,13 @@ class typed_routed_ask final : public routed_ask {
   [[nodiscard]] error no_actor_error() const override { return router_.missing_routee(); }
   void give_up(error cause) override { finish(fail(std::move(cause))); }
   void finish(reply answer) {
-    if (!has_ended_.exchange(true)) complete_(std::move(answer));
+    if (has_ended_.exchange(true)) return;
+    count(figures_, answer ? nullptr : &answer.error());
+    complete_(std::move(answer));
   }
 
   const Router router_;
+  actor_kernel::ask_figures& figures_{figures_of(router_.name_in_metrics())};
   Request request_;
   Complete complete_;
   std::atomic<bool> has_ended_{false};

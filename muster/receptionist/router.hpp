@@ -120,6 +120,17 @@ class router {
               actor_kernel::callback_answer<OnReply>{derived().kernel(), std::move(on_reply)}, /*asker=*/nullptr);
   }
 
+  /// With a trace as the first argument, the message carries that one, whatever the `current_trace()` is.
+  void tell(const std::optional<trace_context>& trace, T message) const {
+    const trace_scope traced{trace};
+    tell(std::move(message));
+  }
+  template <actor_kernel::askable Request, typename... Rest>
+  auto ask(const std::optional<trace_context>& trace, Request request, Rest&&... rest) const {
+    const trace_scope traced{trace};
+    return ask(std::move(request), std::forward<Rest>(rest)...);
+  }
+
   /// Internal: see `actor_kernel::ask_request`.
   template <typename Request, typename Complete>
   void start_ask(Request request, duration timeout, Complete complete, actor_kernel::cell* asker) const {
@@ -250,6 +261,10 @@ class router {
       const actor_ref<T>& chosen = offered[strategy_(offered, message)];
       if (refusal_of(chosen) == refusers.end()) return chosen;
     }
+    return {};
+  }
+  [[nodiscard]] std::string_view name_in_metrics() const {
+    if constexpr (Derived::keeps_early_messages) return derived().early_key().id();
     return {};
   }
   void prepare_to_send() const { derived().before_sending(); }

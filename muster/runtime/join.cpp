@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/base/ascii.hpp"
 #include "muster/config/arbiter_connector.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/message/inbound.hpp"
@@ -80,9 +81,20 @@ result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& s
   return port;
 }
 
+/// The properties may also be the program's own, so an unknown prefix is no error.
+void warn_of_wrong_case(actor_system& system, const config::property_map& properties) {
+  for (const auto& [key, value] : properties) {
+    for (const std::string_view prefix : {"cluster.", "Ice.", "IceSSL."}) {
+      if (key.starts_with(prefix) || !in_lower_case(key).starts_with(in_lower_case(prefix))) continue;
+      system.write(event{severity::warning, "property_in_wrong_case"}.with("key", key).with("must_begin_with", prefix));
+    }
+  }
+}
+
 }  // namespace
 
 result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings) {
+  warn_of_wrong_case(system, settings.properties);
   auto codecs = std::move(settings.codecs);
   constexpr std::uint64_t suffix_count = 1U << 24U;  // six hexadecimal digits
   auto plan =

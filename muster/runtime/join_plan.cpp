@@ -14,6 +14,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/base/service_instance.hpp"
 #include "muster/base/trim.hpp"
+#include "muster/base/url.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/node_names.hpp"
 #include "muster/config/endpoint_text.hpp"
@@ -33,10 +34,10 @@ constexpr std::size_t seeds_file_bytes_max = std::size_t{1024} * 1024;
 constexpr std::string_view blanks = " \t\r\n";
 
 /// Splits at the separator, trims each piece and drops empty ones.
-std::vector<std::string> split_trimmed(std::string_view text, char separator) {
+std::vector<std::string> split_trimmed(std::string_view text, std::string_view separators) {
   std::vector<std::string> out;
   while (!text.empty()) {
-    const auto end = std::min(text.find(separator), text.size());
+    const auto end = std::min(text.find_first_of(separators), text.size());
     if (const auto piece = trim(text.substr(0, end), blanks); !piece.empty()) out.emplace_back(piece);
     text.remove_prefix(std::min(end + 1, text.size()));
   }
@@ -50,7 +51,7 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
                 content.error().message);
   }
   std::vector<std::string> out;
-  for (const auto& line : split_trimmed({reinterpret_cast<const char*>(content->data()), content->size()}, '\n')) {
+  for (const auto& line : split_trimmed({reinterpret_cast<const char*>(content->data()), content->size()}, "\r\n")) {
     if (const auto seed = trim(std::string_view{line}.substr(0, line.find('#')), blanks); !seed.empty()) {
       out.emplace_back(seed);
     }
@@ -69,6 +70,9 @@ std::string_view tls_property_in(const config::property_map& properties) {
 /// Adds each endpoint of `seed` to the plan as a separate seed, and records the host names that need resolving.
 result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& plan) {
   const auto parsed = net::parse_cluster_address(seed);
+  if (!parsed && seed.find(' ') == std::string::npos && !split_authority(seed).port) {
+    return fail(errc::invalid_argument, "the seed '{0}' has no port; write it as {0}:PORT", printable(seed));
+  }
   if (!parsed) return fail(errc::invalid_argument, "the seed {}", parsed.error().message);
   if (parsed->is_encrypted != is_encrypted) {
     return fail(errc::invalid_argument, "the seed '{}' does not match this node, which listens {} TLS; use {}", seed,
@@ -118,7 +122,7 @@ result<void> check_majority_can_be_counted(const join_plan& plan) {
 void read_settings(config::property_reader& reader, options& node, net::transport_options& transport) {
   std::string roles;
   reader.text("roles", roles);
-  if (!roles.empty()) node.roles = split_trimmed(roles, ',');
+  if (!roles.empty()) node.roles = split_trimmed(roles, ",");
   auto& membership = node.membership;
   reader.time("probe-interval", membership.probe_interval);
   reader.time("probe-timeout", membership.probe_timeout);
@@ -187,7 +191,7 @@ std::string_view read_arbiter_settings(config::property_reader& reader, arbiter:
   read_text("arbiter.user", settings.user);
   read_text("arbiter.password-file", settings.password_file);
   read_text("arbiter.token-file", settings.token_file);
-  settings.endpoints = split_trimmed(endpoints, ',');
+  settings.endpoints = split_trimmed(endpoints, ",");
   duration timeout = settings.timeout;
   reader.time("arbiter.timeout", timeout);
   if (settings.timeout == arbiter::options{}.timeout) settings.timeout = timeout;
@@ -364,7 +368,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
 
   std::vector<std::string> all_seeds = std::exchange(out.node.seeds, {});
   // Seeds in `settings.seeds` replace those of the property `cluster.seeds`. Seeds from a file are added.
-  std::ranges::move(settings.seeds.empty() ? split_trimmed(seeds, ',') : std::move(settings.seeds),
+  std::ranges::move(settings.seeds.empty() ? split_trimmed(seeds, ",") : std::move(settings.seeds),
                     std::back_inserter(all_seeds));
   if (const auto& file = settings.seeds_file.empty() ? seeds_file : settings.seeds_file; !file.empty()) {
     auto file_seeds = read_seeds_file(file);

@@ -46,6 +46,12 @@ TEST(join_plan, refuses_a_majority_of_a_services_instances_without_an_arbiter) {
   EXPECT_EQ(error_for(settings), "");
 }
 
+TEST(join_plan, a_seed_without_a_port_says_so) {
+  for (const char* host : {"shop-1", "10.0.0.1", "[::1]"}) {
+    EXPECT_EQ(error_for({.seeds = {host}}), fmt::format("the seed '{0}' has no port; write it as {0}:PORT", host));
+  }
+}
+
 TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   join_options settings;
   settings.properties = {{"cluster.node-name", "from-property"},

@@ -59,9 +59,9 @@ class observed : public ::testing::Test {
   auto ask(pack request, duration timeout = 1min) {
     return hosts_.at("b").service(packer_key).ask(std::move(request), timeout);
   }
-  /// The value of one sample on the node "a", or "none".
-  std::string metric(const std::string& sample) {
-    const std::string text = nodes_["a"].cluster->metrics();
+  /// The value of one sample on that node, or "none".
+  std::string metric(const std::string& sample, const std::string& node = "a") {
+    const std::string text = nodes_[node].cluster->metrics();
     const std::string start = fmt::format("\nmuster_cluster_{} ", sample);
     const std::size_t found = text.find(start);
     if (found == std::string::npos) return "none";
@@ -130,7 +130,7 @@ TEST_F(observed, a_trace_reaches_the_subscribers_of_a_topic_but_not_those_of_a_k
 
 TEST_F(observed, the_largest_message_arrives_with_the_largest_trace) {
   offer("a");
-  const std::string state = "a=" + std::string(trace_context::state_bytes_max - 2, 'x');
+  const std::string state = "a=" + std::string(256, 'x') + ",z=" + std::string(251, 'x');
   const trace_scope traced{trace_with(state)};
   const auto target = hosts_.at("b").service(packer_key).pick({});
   pack largest{std::string(cluster::options{}.frame_bytes_max, 'x')};
@@ -184,6 +184,46 @@ TEST_F(observed, the_metrics_count_each_request_of_a_service_by_its_outcome_with
   EXPECT_EQ(nodes_["a"].log.values("actor_failed", "key"), texts{"packer"});
 }
 
+TEST_F(observed, a_caller_counts_each_ask_once_also_if_it_finds_no_actor) {
+  (void)ask({}, 1s);
+  nodes_.advance(2s);
+  offer("a");
+  (void)ask({});
+  (void)ask({"fail"});
+  (void)ask({.length = 3s}, 1s);
+  nodes_.advance(5s);
+  (void)ask({.length = 1min});
+  nodes_.advance(1s);
+  actor_kernel::busiest_actors(*nodes_["a"].system.kernel(), /*count_max=*/1).at(0).actor->handle_stop(stop_when::now);
+  nodes_.advance(1s);
+  for (const auto* outcome : {"no_actor", "answered", "error", "timed_out", "unavailable"}) {
+    const auto sample = fmt::format(R"(asks_total{{kind="service",name="packer",outcome="{}"}})", outcome);
+    EXPECT_EQ(metric(sample, "b"), "1") << outcome;
+  }
+}
+
+TEST_F(observed, a_caller_counts_its_asks_of_entities) {
+  const entities<pack> boxes{nodes_["b"].system, nodes_["b"].cluster, "box"};
+  (void)nodes_["b"].system.ask(boxes.ref("1"), pack{}, 1s);
+  nodes_.advance(2s);
+  entities<pack>{nodes_["a"].system, nodes_["a"].cluster, "box"}.host<packer>(&states_);
+  (void)nodes_["b"].system.ask(boxes.ref("1"), pack{}, 1min);
+  nodes_.advance(30s);
+  EXPECT_EQ(metric(R"(asks_total{kind="entities",name="box",outcome="timed_out"})", "b"), "1");
+  EXPECT_EQ(metric(R"(asks_total{kind="entities",name="box",outcome="answered"})", "b"), "1");
+}
+
+TEST_F(observed, a_router_takes_a_trace_directly) {
+  offer("a");
+  const trace_scope other{trace_with("other=1")};
+  const auto packers = hosts_.at("b").service(packer_key);
+  packers.tell(trace_with("tell=1"), {});
+  (void)packers.ask(trace_with("ask=1"), pack{});
+  packers.ask(std::nullopt, pack{}, 1s, [](const result<void>&) {});
+  nodes_.advance(1s);
+  EXPECT_EQ(states_, (texts{"tell=1", "ask=1", ""}));
+}
+
 TEST_F(observed, no_message_stays_queued_in_the_metrics_when_its_service_stops) {
   offer("a");
   for (int i = 0; i < 3; ++i) (void)ask({.length = 1min});
@@ -202,7 +242,7 @@ TEST_F(observed, a_key_for_each_customer_makes_a_bounded_number_of_labels) {
     return metric(fmt::format(R"(requests_total{{kind="service",name="{}",outcome="handled"}})", name));
   };
   const service_key<int> odd_key{"\"\n\xff"};
-  for (std::size_t i = 0; i < actor_kernel::figure_table::names_max + 10; ++i) {
+  for (std::size_t i = 0; i < actor_kernel::figure_table<actor_kernel::work_figures>::names_max + 10; ++i) {
     const auto actor = hosts_.at("a").offer(i == 0 ? odd_key : service_key<int>{std::to_string(i)}, [](int) {});
     nodes_.advance(100ms);
     actor.tell(1);

@@ -38,13 +38,17 @@ tests:
             exp_annotations: {summary: 2 × node_down; run muster status}
   - interval: 1m
     input_series:
+      - {series: 'up{job="shop",instance="c"}', values: 1x9 0x10}
+      - {series: 'muster_cluster_serves{job="shop",instance="c"}', values: 1x9 stale}
+      - {series: 'muster_cluster_asks_total{job="shop",kind="service",name="s",outcome="answered"}', values: 0+100x9 900x10}
+      - {series: 'muster_cluster_asks_total{job="shop",kind="service",name="s",outcome="no_actor"}', values: 0x4 3x4 3+9x10}
       - {series: 'muster_cluster_serves{job="shop",instance="a"}', values: 1x9 0x10}
       - {series: 'muster_cluster_members{job="shop",instance="a",state="reachable"}', values: 2x20}
       - {series: 'muster_cluster_members{job="shop",instance="a",state="unreachable"}', values: 0x9 1x10}
       - {series: 'muster_cluster_hosted_actors{job="shop",instance="a",kind="singleton",name="s"}', values: 1x20}
       - {series: 'muster_cluster_hosted_actors{job="shop",instance="b",kind="singleton",name="s"}', values: 0x9 1x10}
-      - {series: 'muster_cluster_longest_turn_seconds{job="shop",instance="a"}', values: 0x9 60+60x10}
-      - {series: 'muster_cluster_slow_turns_total{job="shop",instance="a"}', values: 0 1x8 1+1x10}
+      - {series: 'muster_cluster_longest_shared_turn_seconds{job="shop",instance="a"}', values: 0x9 60+60x10}
+      - {series: 'muster_cluster_slow_shared_turns_total{job="shop",instance="a"}', values: 0 1x8 1+1x10}
       - {series: 'muster_cluster_requests_total{job="shop",name="s",outcome="handled"}', values: 0+100x20}
       - {series: 'muster_cluster_requests_total{job="shop",name="s",outcome="error"}', values: 0+50x20}
       - {series: 'muster_cluster_requests_total{job="shop",name="s",outcome="expired"}', values: 0x9 0+20x10}
@@ -56,6 +60,9 @@ tests:
       - eval_time: 19m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples:
+          - {labels: '{alertname="MusterNodeDown"}', value: 1}
+          - {labels: '{alertname="MusterKeyWithoutActor"}', value: 1}
+          - {labels: '{alertname="MusterAsksFail"}', value: 1}
           - {labels: '{alertname="MusterNodeDoesNotServe"}', value: 1}
           - {labels: '{alertname="MusterMemberUnreachable"}', value: 1}
           - {labels: '{alertname="MusterSingletonNotOnce"}', value: 1}

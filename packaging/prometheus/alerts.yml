@@ -51,6 +51,28 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full; registrations will fail"
   - name: muster-actors
     rules:
+      - alert: MusterNodeDown
+        expr: up == 0 and on (job, instance) last_over_time(muster_cluster_serves[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node {{ $labels.instance }} does not answer"
+      - alert: MusterKeyWithoutActor
+        expr: >-
+          sum by (job, name) (rate(muster_cluster_asks_total{outcome="no_actor"}[3m]))
+          / sum by (job, name) (rate(muster_cluster_asks_total{kind="service"}[3m])) > 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Callers find no actor for {{ $labels.name }}"
+      - alert: MusterAsksFail
+        expr: >-
+          sum by (job, kind, name) (rate(muster_cluster_asks_total{outcome!~"answered|error"}[5m]))
+          / sum by (job, kind, name) (rate(muster_cluster_asks_total[5m])) > 0.05
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the asks for {{ $labels.name }} get no answer"
       - alert: MusterNodeDoesNotServe
         expr: muster_cluster_serves == 0
         for: 2m
@@ -70,12 +92,12 @@ groups:
         annotations:
           summary: "The singleton {{ $labels.name }} runs {{ $value }} times"
       - alert: MusterHandlerHangs
-        expr: muster_cluster_longest_turn_seconds > 30
+        expr: muster_cluster_longest_shared_turn_seconds > 30
         labels: {severity: critical}
         annotations:
           summary: "A handler on {{ $labels.instance }} does not return; /actors names it"
       - alert: MusterSlowTurns
-        expr: increase(muster_cluster_slow_turns_total[10m]) > 5
+        expr: increase(muster_cluster_slow_shared_turns_total[10m]) > 5
         labels: {severity: warning}
         annotations:
           summary: "Handlers on {{ $labels.instance }} keep blocking; look for slow_turn in the log"

@@ -5,7 +5,7 @@ help_setup() {
 ./dev setup [GROUP...]
 
 Installs the missing packages of tools/packages.txt with apt. That file names the groups; the default is all but
-package-test, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it with the
+package-test, arm, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it with the
 groups that they need.
 
 It never removes a package. If another version of Boost is in the way, it unpacks Boost in build/boost instead. For any
@@ -137,6 +137,16 @@ need_peers() {
     die "install micromamba, or set MUSTER_PEERS to a folder with consul 1.7.3, traefik, prometheus, kube-apiserver and kubectl"
   run_logged "Installing the peers from conda-forge" build/log/peers.log \
     micromamba create -y -p "$PWD/build/peers" -c conda-forge consul=1.7.3 traefik prometheus kubernetes-{server,client}
+}
+
+# Sets MUSTER_OPENTELEMETRY to the prefix of opentelemetry-cpp, unless the variable is already set.
+need_opentelemetry() {
+  setup check
+  export MUSTER_OPENTELEMETRY=${MUSTER_OPENTELEMETRY:-$PWD/build/opentelemetry}
+  [ ! -d "$MUSTER_OPENTELEMETRY/include/opentelemetry" ] || return 0
+  command -v micromamba >/dev/null || die "install micromamba, or set MUSTER_OPENTELEMETRY to the prefix of opentelemetry-cpp"
+  run_logged "Installing OpenTelemetry from conda-forge" build/log/opentelemetry.log \
+    micromamba create -y -p "$MUSTER_OPENTELEMETRY" -c conda-forge libopentelemetry-cpp=1.27
 }
 
 need_newest_toolchain() {

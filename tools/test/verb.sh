@@ -14,8 +14,9 @@ privileges run in a user namespace. If the machine forbids that, the summary nam
                      seeds         some hundred more seeds of each simulation, and the tests that plant defects in them
                      upgrades      users' programs of earlier releases, and this build beside the released muster. That
                                    is built once from the git history, and kept in ~/.cache/muster
-                     peers         Consul, Traefik, Prometheus and Kubernetes from conda-forge; it needs micromamba
+                     peers         Consul, Traefik, Prometheus, Kubernetes and OpenTelemetry from conda-forge, by micromamba
                      subprojects   the library as a part of another project, and built without Ice
+                     arm           the library, cross-compiled for aarch64, under qemu-user
                      packages      the Debian packages; and, for root, the tarball on Debian 13 and the units under systemd
   --all            adds all groups but peers, and two builds: asan (address and undefined behaviour sanitizers) runs most
                    tests, and tsan (thread sanitizer) those that start threads without Ice's run time.
@@ -40,6 +41,7 @@ declare -A tests_of=(
   [upgrades]='integration\.(upgrade|released_programs)'
   [peers]='integration\.peers'
   [subprojects]='integration\.(subproject|without_ice)$'
+  [arm]='integration\.arm$'
   [packages]='integration\.(packages|debian_13|systemd)$'
 )
 tests_with_released='integration\.(upgrade|systemd$)'
@@ -123,6 +125,8 @@ verb_test() {
   local selected
   selected=$(ctest --test-dir build/test -N "${selection[@]}")
   ! grep -qE "${tests_of[packages]}" <<<"$selected" || setup package package-test
+  ! grep -qE "${tests_of[arm]}" <<<"$selected" || need_arm
+  [[ $selected != *peers_opentelemetry* ]] || need_opentelemetry
   ! grep -qE "$tests_with_released" <<<"$selected" || need_released_programs
   step "Testing ${presets[*]}${as_user:+ as an ordinary user}"
   show_own_boost_to_compilers

@@ -183,7 +183,7 @@ result<spawned_process> spawn(const spawn_request& request) {
   file_descriptor write_end{pipe_fds[1]};
 
   const child_setup child{request, write_end.get()};
-  const scoped_signal_block no_handler_runs_in_the_child;
+  const scoped_signal_block no_handler_runs_in_the_child{all_signals()};
   const core_dump_guard core_dumps;
   spawned_process out{.pid = child.start()};
   if (out.pid < 0) return create_error();

@@ -1,0 +1,40 @@
+#include "muster/actor/message_name.hpp"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "muster/actor/guarded.hpp"
+
+namespace muster::actor_kernel {
+namespace {
+
+/// Never destroyed, because actors may outlive static objects.
+auto& names_of_differing_types() {
+  static auto& names = *new guarded<std::set<std::string, std::less<>>>;
+  return names;
+}
+
+/// GCC's `type_info` tells such types apart by itself, but Clang's does not. The marks are those of the Itanium ABI for
+/// an unnamed namespace and for a type inside a function, and Clang's for a type without a name.
+bool is_private_to_its_file(std::string_view mangled_name) {
+  constexpr std::array marks{"_GLOBAL__N", "IZL", "IZN", "$_"};
+  return std::ranges::any_of(marks, [&](const char* mark) { return mangled_name.find(mark) != mangled_name.npos; });
+}
+
+}  // namespace
+
+bool is_same_type_in_two_binaries(const message_type& a, const message_type& b) noexcept {
+  const type_signature& first = a.signature;
+  const type_signature& second = b.signature;
+  if (first.size != second.size || first.alignment != second.alignment || a.name != b.name) return false;
+  if (first.info == nullptr || second.info == nullptr || *first.info != *second.info) return false;
+  return !is_private_to_its_file(first.info->name()) &&
+         !names_of_differing_types().with([&](const auto& names) { return names.contains(a.name); });
+}
+
+void keep_types_apart(std::string_view name) {
+  names_of_differing_types().with([&](auto& names) { names.emplace(name); });
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,55 @@
+"""The library, cross-compiled for aarch64, under qemu-user. MUSTER_ARM_ROOT has Debian's libraries for arm64."""
+
+import os
+import subprocess
+import unittest
+from pathlib import Path
+
+from support.grid import wait_until
+from support.installed import SOURCES
+from support.ports import free_port
+from support.program import Program
+from support.proxies import fetch
+
+ROOT = os.environ["MUSTER_ARM_ROOT"]
+BUILD = Path(os.environ["MUSTER_BUILD"]) / "arm"
+QEMU = ("qemu-aarch64", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={ROOT}/usr/lib/aarch64-linux-gnu")
+SETTINGS = {
+    "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": "aarch64", "CMAKE_CXX_COMPILER": "aarch64-linux-gnu-g++",
+    "CMAKE_CROSSCOMPILING_EMULATOR": ";".join(QEMU), "CMAKE_FIND_ROOT_PATH": ROOT,
+    **{f"CMAKE_FIND_ROOT_PATH_MODE_{kind}": "ONLY" for kind in ("INCLUDE", "LIBRARY", "PACKAGE")},
+    "CMAKE_CXX_FLAGS": f'-isystem "{ROOT}/usr/include/aarch64-linux-gnu"', "CMAKE_CXX_FLAGS_RELEASE": "-O1",
+    "MOLD_PROGRAM": "OFF", "LLD_PROGRAM": "OFF", "MUSTER_REGISTRY": "OFF", "MUSTER_UNITY": "ON",
+}
+
+
+def run(*command):
+    result = subprocess.run(command, capture_output=True, text=True, timeout=1700, check=False)
+    assert result.returncode == 0, f"{command}: {result.stdout[-4000:]}{result.stderr[-4000:]}"
+    return result.stdout
+
+
+class ArmTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        run("cmake", "-G", "Ninja", "-S", SOURCES, "-B", BUILD,
+            *(f"-D{key}={value}" for key, value in SETTINGS.items()))
+        run("ninja", "-C", BUILD, f"-j{os.cpu_count()}", "receptionist_test", "sample-receptionist-1")
+
+    def test_the_tests_of_the_receptionist_pass(self):
+        self.assertRegex(run(*QEMU, BUILD / "tests/receptionist_test", "--gtest_brief=1"), r"PASSED +\] \d{3,} tests")
+
+    def test_it_calls_and_joins_a_node_on_x86_and_the_other_way_round(self):
+        arm = (*QEMU, str(BUILD / "bin/sample-receptionist-1"))
+        native = (os.path.join(os.environ["MUSTER_CLIENTS"], "sample-receptionist-1"),)
+        for server, caller in ((arm, native), (native, arm)):
+            pages = f"127.0.0.1:{free_port()}"
+            seed = self.enterContext(Program(*server, f"--cluster.http={pages}"))
+            address = seed.wait_line("listens: (.+)$", in_errors=True)[1]
+            self.enterContext(Program(*caller, "--guest", "--seed", address)).wait_line("^Hello, world$")
+            self.enterContext(Program(*caller, "--seed", address))
+            wait_until(lambda: 'registrations{origin="others"} 1' in fetch(f"http://{pages}/metrics"), "it has joined")
+
+
+if __name__ == "__main__":
+    unittest.main()
