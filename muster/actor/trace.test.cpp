@@ -106,7 +106,7 @@ TEST_F(a_trace, can_be_given_to_a_tell_and_an_ask) {
   worker.tell(numbered(1), {});
   (void)env_.system.ask(numbered(2), worker, work{});
   worker.tell({});
-  env_.executor->advance(1s);
+  env_.advance(1s);
   EXPECT_EQ(seen_, (std::vector<std::uint64_t>{1, 2, 0}));
 }
 

@@ -54,6 +54,7 @@ result<agent_link> agent_link::make(const agent_options& options) {
   if (const auto client = out.try_make_client(); !client) return fail(client.error());
   warn_if_unused(out, "CONSUL_HTTP_ADDR", options.address, "MUSTER_ADDR");
   warn_if_unused(out, "CONSUL_HTTP_TOKEN", options.token, "MUSTER_TOKEN");
+  warn_if_unused(out, "CONSUL_HTTP_TOKEN_FILE", options.token, "MUSTER_TOKEN");
   return out;
 }
 

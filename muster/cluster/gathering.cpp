@@ -12,7 +12,8 @@ namespace {
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
 /// Members call a lost seed every 200 ms.
-constexpr duration callers_time = std::chrono::milliseconds{600};
+/// If the address itself was away, their kernels ask for it only once a second (ARP).
+constexpr duration callers_time = std::chrono::milliseconds{1500};
 constexpr int transfer_factor = 5;
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "muster/os/signal_stack.hpp"
 #include "muster/os/started_programs.hpp"
 #include "muster/os/thread_start.hpp"
 
@@ -35,6 +36,7 @@ void* thread_group::thread_main(void* raw_args) noexcept {
   thread_group& group = args->group;
   set_name(pthread_self(), group.name_);
   unblock_signals_in_started_programs();
+  const signal_stack for_crash_handlers;
   args->body();
   args.reset();
   group.on_thread_exit();

@@ -19,7 +19,8 @@ inline sigset_t all_signals() noexcept {
 /// signal is blocked, the kernel ends the process without calling the handler.
 inline sigset_t signals_for_the_process() noexcept {
   sigset_t out = all_signals();
-  for (const int own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS, SIGPROF, SIGVTALRM}) sigdelset(&out, own);
+  for (const int own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPROF, SIGVTALRM})
+    sigdelset(&out, own);
   return out;
 }
 

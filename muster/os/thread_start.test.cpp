@@ -35,11 +35,19 @@ TEST_P(an_actor_on, does_not_crash_past_the_programs_handler) {
   EXPECT_EXIT(crash(), ::testing::ExitedWithCode(42), "");
 }
 
-TEST_P(an_actor_on, gets_the_signals_of_a_profiler_but_not_those_for_the_program) {
+TEST_P(an_actor_on, gets_its_own_signals_but_not_those_for_the_program) {
   EXPECT_TRUE(run([](poke) {
     sigset_t blocked;
     pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
-    return sigismember(&blocked, SIGPROF) == 0 && sigismember(&blocked, SIGTERM) == 1;
+    return sigismember(&blocked, SIGPROF) == 0 && sigismember(&blocked, SIGABRT) == 0 &&
+           sigismember(&blocked, SIGTERM) == 1;
+  }));
+}
+
+TEST_P(an_actor_on, has_a_stack_for_the_handler_of_a_stack_overflow) {
+  EXPECT_TRUE(run([](poke) {
+    stack_t present{};
+    return ::sigaltstack(nullptr, &present) == 0 && present.ss_flags == 0;
   }));
 }
 

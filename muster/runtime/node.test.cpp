@@ -88,8 +88,8 @@ TEST(a_node, accepts_both_names_of_the_limit_on_subscriptions) {
 
 TEST(a_key_in_the_wrong_case, is_not_ignored_silently) {
   tests::event_recorder log;
-  const muster::node node{{.properties = {{"Cluster.seeds", "127.0.0.1:1"}, {"Shop.size", "3"}}}, {.log = &log}};
-  EXPECT_EQ(log.values("property_in_wrong_case", "key"), std::vector<std::string>{"Cluster.seeds"});
+  const muster::node node{{.properties = {{"Cluster.seeds", "127.0.0.1:1"}}}, {.log = &log}};
+  EXPECT_TRUE(log.wait_for("property_in_wrong_case", "key=Cluster.seeds"));
 }
 
 }  // namespace

@@ -38,6 +38,7 @@ tests:
             exp_annotations: {summary: 2 × node_down; run muster status}
   - interval: 1m
     input_series:
+      - {series: 'muster_cluster_dead_letters_total{job="shop",instance="a",reason="unreachable"}', values: 0x4 3x4 3+9x10}
       - {series: 'up{job="shop",instance="c"}', values: 1x9 0x10}
       - {series: 'muster_cluster_serves{job="shop",instance="c"}', values: 1x9 stale}
       - {series: 'muster_cluster_asks_total{job="shop",kind="service",name="s",outcome="answered"}', values: 0+100x9 900x10}
@@ -63,6 +64,7 @@ tests:
           - {labels: '{alertname="MusterNodeDown"}', value: 1}
           - {labels: '{alertname="MusterKeyWithoutActor"}', value: 1}
           - {labels: '{alertname="MusterAsksFail"}', value: 1}
+          - {labels: '{alertname="MusterMessagesReachNoActor"}', value: 1}
           - {labels: '{alertname="MusterNodeDoesNotServe"}', value: 1}
           - {labels: '{alertname="MusterMemberUnreachable"}', value: 1}
           - {labels: '{alertname="MusterSingletonNotOnce"}', value: 1}

@@ -73,6 +73,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the asks for {{ $labels.name }} get no answer"
+      - alert: MusterMessagesReachNoActor
+        expr: rate(muster_cluster_dead_letters_total{reason="unreachable"}[2m]) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps sending to keys or nodes without actors; look for dead_letter in the log"
       - alert: MusterNodeDoesNotServe
         expr: muster_cluster_serves == 0
         for: 2m

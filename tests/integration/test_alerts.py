@@ -21,7 +21,10 @@ const muster::cluster_key<order> orders{"orders"};
 int main(int argc, char** argv) {
   muster::node node{argc, argv};
   if (node.name() == "front") {
-    for (int i = 0;; ++i, std::this_thread::sleep_for(100ms)) node.service(orders).ask(order{i}, 10s, [](auto) {});
+    for (int i = 0;; ++i, std::this_thread::sleep_for(100ms)) {
+      node.service(orders).ask(order{i}, 10s, [](auto) {});
+      if (i % 4 == 1) node.service(orders).tell(order{i});
+    }
   }
   node.system().spawn<int>({.threads = muster::actor_threads::own}, [](int) { ::pause(); }).tell(0);
   node.offer(orders, {.coroutines_max = 64}, [](auto& self, order wanted) -> muster::awaitable<int> {
@@ -71,7 +74,7 @@ class AlertsTest(InstalledTest):
         self.assertEqual(self.alerts_so_far(), set())
 
         back.process.kill()
-        for alert in ("MusterNodeDown", "MusterKeyWithoutActor", "MusterAsksFail"):
+        for alert in ("MusterNodeDown", "MusterKeyWithoutActor", "MusterAsksFail", "MusterMessagesReachNoActor"):
             wait_until(lambda: alert in self.alerts_so_far(), f"{alert} fires")
 
 

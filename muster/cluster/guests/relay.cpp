@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "muster/cluster/guests/refusals.hpp"
 #include "muster/cluster/link_keeper.hpp"
 #include "muster/cluster/node_names.hpp"
 
@@ -69,7 +70,7 @@ std::string relay::admit(const std::string& line, const received_signal& hello, 
   }
   if (member_->is_shutting_down || member_->was_asked_to_leave) return "it is leaving";
   const view_state view = member_->members.with([](const auto& snapshot) { return snapshot->view; });
-  if (view == view_state::gathering) return "it has not joined its cluster yet";
+  if (view == view_state::gathering) return std::string{not_joined_refusal};
   if (view == view_state::cut_off) return "it does not reach a majority of the members";
   return tables_.with([&](tables& locked) -> std::string {
     if (locked.lines.size() >= options_.guests_max && !locked.lines.contains(line)) {

@@ -4,6 +4,7 @@
 
 #include "muster/base/control_characters.hpp"
 #include "muster/base/format.hpp"
+#include "muster/cluster/guests/refusals.hpp"
 
 namespace muster::cluster::guests {
 namespace {
@@ -99,7 +100,9 @@ void visits::call_next_seed(instant now) {
 }
 
 std::string visits::obstacle(instant now) const {
-  const duration delay = failures_.size() >= seeds_.size() ? refusal_delay : silence_delay;
+  const bool is_seed_joining =
+      std::ranges::any_of(failures_, [](const auto& failure) { return failure.second == not_joined_refusal; });
+  const duration delay = failures_.size() >= seeds_.size() && !is_seed_joining ? refusal_delay : silence_delay;
   if (stage_ != stage::away || now - since_ < delay) return {};
   if (failures_.empty()) return "no seed has answered";
   std::vector<std::string> reasons;

@@ -87,7 +87,9 @@ TEST(change, has_its_golden_bytes) {
 }
 
 TEST(change, of_every_kind_has_golden_bytes) {
-  EXPECT_EQ(count_alternatives(golden_changes()) + tests::golden("tokens-1").size(), std::variant_size_v<change>);
+  EXPECT_EQ(count_alternatives(golden_changes()) + tests::golden("tokens-1").size() +
+                tests::golden("rollouts-1").count("record_rollout"),
+            std::variant_size_v<change>);
   EXPECT_EQ(count_alternatives(golden_edits()), std::variant_size_v<service_edit>);
 }
 

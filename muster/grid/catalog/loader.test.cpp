@@ -164,7 +164,7 @@ TEST(loader, refuses_a_row_that_is_damaged_and_names_it) {
 }
 
 TEST(loader, refuses_tables_and_versions_that_it_does_not_know) {
-  EXPECT_EQ(loader{}.add(/*table=*/10, /*key=*/1, bytes{1}).error().code, errc::incompatible);
+  EXPECT_EQ(loader{}.add(/*table=*/11, /*key=*/1, bytes{1}).error().code, errc::incompatible);
   // The first byte of a value is its version.
   EXPECT_EQ(loader{}.add(/*table=*/1, /*key=*/1, bytes{2, 0, 0}).error().code, errc::incompatible);
 }
