@@ -53,6 +53,8 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
   verb.add_value("--services", "DIR", to.services,
                  "A folder of JSON or HCL files that define services and checks, each of up to 512 KiB.");
   verb.add_flag("--script-checks", to.runs_scripts, "Let the files of --services define checks that run a script.");
+  verb.add_value("--zone", "NAME", to.zone,
+                 "The rack or site of this machine. Its callers can ask for the nearest instances.");
   verb.add_value("--meta", "KEY=VALUE", to.meta, "Metadata of this machine, for `?node-meta`. May be repeated.");
   verb.add_flag("--print-config", to.prints_config, "Show the properties, and start nothing.");
 }

@@ -30,6 +30,7 @@ struct agent_options {
   std::vector<std::string> etcd{};
   std::string services{};
   std::vector<std::string> meta{};  ///< each `KEY=VALUE`
+  std::string zone{};
 };
 
 struct agent_command_line : registry_command_line {

@@ -285,6 +285,7 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   for (const auto& pair : options.meta) {
     out["Muster.Agent.Meta." + pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);
   }
+  if (!options.zone.empty()) out["Muster.Agent.Meta.zone"] = options.zone;
   if (!options.tls.empty()) {
     out.insert({
         {"Ice.Plugin.IceSSL", "IceSSL:createIceSSL"},

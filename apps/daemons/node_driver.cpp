@@ -270,7 +270,7 @@ void node_driver::perform(const grid_node::check_port& call, const call_answer& 
     if (!outcome || !call.wants_warning) return finish(outcome.map([] { return std::string{}; }));
     auto address = call.listed_address.value_or("");
     if (call.listed_address && address.empty() && settings_.agent) address = settings_.agent->address;
-    probes::find_check_warning(checks_, call.check, {address, call.must_listen_there}, finish);
+    probes::find_check_warning(checks_, call.check, {address, call.must_listen_there, call.listed_port}, finish);
   });
 }
 

@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 from agents import TARGETS, measure_fleet, measure_pair
+from reads import measure_reads
 from sides import Figures, Side, figure, started
 from storm import add_storm_options, run_storm
 from wake import measure_wake
@@ -75,7 +76,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench services", description=__doc__)
     parser.add_argument("programs", nargs=3, help=argparse.SUPPRESS)
     parser.add_argument("--rounds", type=int, choices=range(1, 10), default=3)
-    parser.add_argument("--only", choices=["registry", "agents", "wake", "storm"], help="run only this part")
+    parser.add_argument("--only", choices=["registry", "agents", "reads", "wake", "storm"], help="run only this part")
     add_storm_options(parser)
     options = parser.parse_args()
     muster, consul, fleet_program = options.programs
@@ -86,6 +87,9 @@ def main() -> None:
         results |= compare_registries(muster, consul, options.rounds)
     if options.only in (None, "agents"):
         results |= compare_agents(muster, consul, fleet_program, options.rounds)
+    if options.only in (None, "reads"):
+        results["reads"] = figures = measure_reads(muster, options.rounds)
+        print("\nReads at an agent", *(f"{name:40}{value:10,.2f}" for name, value in figures.items()), sep="\n")
     if options.only in (None, "wake"):
         results["wake"] = figures = measure_wake(muster)
         print("\nA DNS query wakes a service", *(f"{name:40}{ms:10,.1f}" for name, ms in figures.items()), sep="\n")

@@ -1,4 +1,4 @@
--- The requests of wrk. Arguments: "read SERVICES", "register INSTANCES TTL" or "renew INSTANCES PAUSE_MS".
+-- The requests of wrk. Arguments: "read SERVICES PARAMETER", "register INSTANCES TTL" or "renew INSTANCES PAUSE_MS".
 local instance = '{"ID":"i%d","Name":"s%d","Address":"10.0.%d.%d","Port":8080,"Tags":["http","v1"],'
   .. '"Check":{"TTL":"%s","Status":"passing"}}'
 local verb, count, extra
@@ -13,7 +13,7 @@ end
 function request()
   sent = sent + 1
   local number = sent % count
-  if verb == "read" then return wrk.format("GET", "/v1/health/service/s" .. number .. "?cached") end
+  if verb == "read" then return wrk.format("GET", "/v1/health/service/s" .. number .. "?" .. extra) end
   if verb == "renew" then return wrk.format("PUT", "/v1/agent/check/pass/service:i" .. number) end
   local body = instance:format(number, math.floor(number / 10), math.floor(number / 250) % 250, number % 250, extra)
   return wrk.format("PUT", "/v1/agent/service/register", nil, body)

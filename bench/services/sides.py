@@ -61,18 +61,18 @@ class Side:
         subprocess.run(self.wrk(16, 3600, "register", count, ttl), check=True, stdout=subprocess.DEVNULL)
         return count / (time.monotonic() - start)
 
-    def reads(self) -> float:
+    def reads(self, parameter: str = "cached") -> float:
         assert len(json.loads(self.call("GET", "health/service/s7?passing")[0])) == 10
         for number in range(200):  # fills the cache
-            self.call("GET", f"health/service/s{number}?cached")
-        output = subprocess.check_output(self.wrk(32, SECONDS, "read", 200), text=True)
+            self.call("GET", f"health/service/s{number}?{parameter}")
+        output = subprocess.check_output(self.wrk(32, SECONDS, "read", 200, parameter), text=True)
         assert "Non-2xx" not in output, output
         return figure(r"Requests/sec:\s+(\S+)", output)
 
-    def dns_answers(self) -> float:
+    def dns_answers(self, branch: str = "service") -> float:
         output = subprocess.check_output(
             ["dnsperf", "-s", "127.0.0.1", "-p", str(self.dns_port), "-e", "-q", "32", "-l", str(SECONDS)], text=True,
-            input="".join(f"s{number % 200}.service.consul SRV\n" for number in range(1_000_000)))
+            input="".join(f"s{number % 200}.{branch}.consul SRV\n" for number in range(1_000_000)))
         assert figure(r"NOERROR \d+ \(([\d.]+)%", output) == 100, output
         return figure(r"Queries per second:\s+(\S+)", output)
 

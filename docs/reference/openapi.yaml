@@ -1160,6 +1160,7 @@ components:
         source: {enum: [registered, ice, deployed, actors, replicas]}
         address: {type: [string, "null"]}
         port: {type: integer}
+        ports: {type: object, additionalProperties: {type: integer}, description: The named ports.}
         health: {enum: [passing, warning, critical]}
         idle: {type: boolean}
         starting: {type: boolean, description: It is idle because its server is starting or restarting.}

@@ -8,6 +8,7 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/base/named_ports.hpp"
 #include "muster/base/refused.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/service_instance.hpp"
@@ -70,6 +71,7 @@ class [[nodiscard]] service_watch {
 struct follow_options {
   bool wakes{false};             ///< starts a sleeping service, and tries until a list has an instance
   bool includes_failing{false};  ///< lists all instances, whatever their checks say
+  bool nearest_first{false};     ///< sorts by the distance from the agent, and not by id
 };
 
 /// A small value that any thread may copy and use. No call waits for the network. Each registration and each watch has

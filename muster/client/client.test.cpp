@@ -46,10 +46,28 @@ TEST(the_variables_of_consul, are_not_ignored_silently) {
   const agent with_defaults{{.log = &log}};
   const agent with_its_own{{"127.0.0.1:1", "own", "", &log}};
   for (const auto& name : names) ::unsetenv(name.c_str());
-  EXPECT_EQ(log.values("variable_not_used", "name"), names);
+  EXPECT_THAT(log.lines(), ::testing::ElementsAre(HasSubstr(names[0]), HasSubstr(names[1])));
   EXPECT_THAT(log.lines(), ::testing::Each(::testing::Not(HasSubstr("secret"))));
 }
 // NOLINTEND(concurrency-mt-unsafe)
+
+TEST(a_watch_of_the_nearest, keeps_the_order_of_the_agent) {
+  fake_agent server;
+  server.list({2, 1});
+  EXPECT_EQ(server.client().follow("web").await_answer(30s)->instances.at(0).port, 1);
+  EXPECT_EQ(server.count("near"), 0);
+  EXPECT_EQ(server.client().follow("web", {}, {.nearest_first = true}).await_answer(30s)->instances.at(0).port, 2);
+  EXPECT_TRUE(server.gets("&near=_agent"));
+}
+
+TEST(the_ports_of_consul, have_names_and_a_default) {
+  const auto read = read_instances(R"([{"Service":{"Address":"a","Ports":[{"Name":"grpc","Port":90},
+      {"Name":"http","Port":80,"Default":true}]}}])")
+                        .value()
+                        .at(0);
+  EXPECT_EQ(read.port, 80);
+  EXPECT_EQ(ports_of(read), (named_ports{{"grpc", 90}, {"http", 80}}));
+}
 
 TEST(a_huge_answer, is_an_error_and_does_not_use_up_the_memory) {
   std::string zeros = "0,";

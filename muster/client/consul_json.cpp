@@ -1,14 +1,14 @@
 #include "muster/client/consul_json.hpp"
 
 #include <algorithm>
-#include <limits>
-#include <tuple>
+#include <utility>
 
 #include <boost/json/parser.hpp>
 #include <boost/json/value.hpp>
 #include <boost/json/value_from.hpp>
 
 #include "muster/base/json_output.hpp"
+#include "muster/base/named_ports.hpp"
 
 namespace muster::client {
 namespace {
@@ -55,12 +55,14 @@ const json::value& member_at(const json::value& root, std::string_view pointer) 
 
 std::string text_of(const json::value& value) { return value.is_string() ? std::string{value.get_string()} : ""; }
 
+std::uint16_t port_of(const json::value& value) {
+  return value.is_int64() && std::in_range<std::uint16_t>(value.get_int64()) ? value.to_number<std::uint16_t>() : 0;
+}
+
 /// Consul leaves out what is zero, and writes null for an empty list.
 service_instance instance_of(const json::value& entry) {
-  const auto* port = member_at(entry, "/Service/Port").if_int64();
-  const bool has_port = port != nullptr && *port > 0 && *port <= std::numeric_limits<std::uint16_t>::max();
   service_instance out{.name = text_of(member_at(entry, "/Service/Service")),
-                       .port = static_cast<std::uint16_t>(has_port ? *port : 0),
+                       .port = port_of(member_at(entry, "/Service/Port")),
                        .address = text_of(member_at(entry, "/Service/Address")),
                        .id = text_of(member_at(entry, "/Service/ID"))};
   if (out.address.empty()) out.address = text_of(member_at(entry, "/Node/Address"));
@@ -70,6 +72,14 @@ service_instance instance_of(const json::value& entry) {
   }
   if (const auto* meta = member_at(entry, "/Service/Meta").if_object()) {
     for (const auto& [key, value] : *meta) out.meta.emplace(key, text_of(value));
+  }
+  if (const auto* list = member_at(entry, "/Service/Ports").if_array(); list != nullptr && !list->empty()) {
+    named_ports ports;
+    for (const auto& one : *list) {
+      const auto number = ports[text_of(member_at(one, "/Name"))] = port_of(member_at(one, "/Port"));
+      if (member_at(one, "/Default") == true) out.port = number;
+    }
+    set_ports(out, ports);
   }
   return out;
 }
@@ -106,8 +116,6 @@ result<std::vector<service_instance>> read_instances(std::string_view body) try 
   for (const auto& entry : answer.get_array()) {
     if (auto instance = instance_of(entry); !instance.address.empty()) out.push_back(std::move(instance));
   }
-  // Ids are unique only within one agent.
-  std::ranges::sort(out, {}, [](const service_instance& one) { return std::tie(one.id, one.address, one.port); });
   return out;
 } catch (const std::bad_alloc&) {
   return fail(errc::limit_exceeded, "the answer of {} bytes needs too much memory", body.size());

@@ -17,7 +17,7 @@ namespace muster::client {
 /// For /v1/agent/service/register. The instance passes at once, and is removed some time after its TTL has run out.
 [[nodiscard]] std::string registration_body(const service_instance& instance, duration ttl, const std::string& notes);
 
-/// Reads an answer of /v1/health/service/NAME, and sorts it by id. Fails with `incompatible` for any other text.
+/// Reads an answer of /v1/health/service/NAME. Fails with `incompatible` for any other text.
 [[nodiscard]] result<std::vector<service_instance>> read_instances(std::string_view body);
 
 }  // namespace muster::client

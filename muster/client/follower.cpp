@@ -2,6 +2,7 @@
 
 #include <condition_variable>
 #include <mutex>
+#include <tuple>
 #include <utility>
 
 #include "muster/base/url.hpp"
@@ -55,6 +56,7 @@ class follower::query_loop {
     const auto wait = view_->is_stale && !is_waking_ ? std::chrono::seconds{1} : blocking_time;
     auto target = fmt::format("/v1/health/service/{}?wait={}s{}", percent_encode(name_), wait.count(),
                               options_.includes_failing ? "" : "&passing");
+    if (options_.nearest_first) target += "&near=_agent";
     if (!index_.empty()) target += is_waking_ ? "&wake" : "&index=" + percent_encode(index_);
     auto answer =
         link_->call(*client_, {"GET", std::move(target)}, index_.empty() ? answer_timeout : wait + answer_timeout);
@@ -62,6 +64,12 @@ class follower::query_loop {
     auto instances = read_instances(answer->body);
     if (!instances) return fail(std::move(instances).error());
     warn_if_filtered(*answer, instances->empty());
+    if (!options_.nearest_first) {
+      // Ids are unique only within one agent.
+      std::ranges::sort(*instances, {}, [](const auto& one) { return std::tie(one.id, one.address, one.port); });
+    } else if (!index_.empty() && index_ == answer->headers["x-consul-index"]) {
+      *instances = view_->instances;  // only the turn of the equally near ones has changed
+    }
     index_ = answer->headers["x-consul-index"];
     return service_view{*std::move(instances), answer->headers["x-muster-stale"] == "true"};
   }

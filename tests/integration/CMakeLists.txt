@@ -73,7 +73,7 @@ if(TARGET muster)
     set(needs integration_programs)
     if(subject MATCHES "^(alerts|embedding|install|packages|peers_opentelemetry|released_programs|systemd|without_ice)$")
       set(needs installable) # what ./dev run builds
-    elseif(subject MATCHES "^(examples|observing|client|service_seeds|service_sources|console|peers_.*)$")
+    elseif(subject MATCHES "^(examples|named_ports|observing|client|service_seeds|service_sources|console|peers_.*)$")
       list(APPEND needs muster_examples)
     elseif(subject STREQUAL "arm")
       set(needs sample-receptionist-1)

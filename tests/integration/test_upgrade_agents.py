@@ -148,6 +148,14 @@ class EachDirectionSince050(EachDirection):
         self.command_of(self.plain_program, "app", "rollback", "web", "--delay", "0s")
         self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [["red"]])
 
+    def test_named_ports_reach_no_old_machine_and_an_old_agent_lists_the_default_port(self):
+        text = self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web", "{port.http}", status=1)
+        self.assertRegex(text, "too old for a named port|Ports: no such property")
+        self.assertEqual(self.starts(), [])
+        new, old = (self.server, self.agent) if self.server_program == MUSTER else (self.agent, self.server)
+        new.consul.register("w", Port=0, Ports=[{"Name": "a", "Port": 1}, {"Name": "b", "Port": 2, "Default": True}])
+        wait_equal(lambda: self.ports(agent=old), [2])
+
     def test_a_revocation_reaches_a_slave_and_a_plain_agent_of_the_other_version(self):
         slave = self.add("b", self.plain_program, "--server", self.server).start()
         self.assertNotIn("too old", self.server.muster("nodes", "revoke", "n"))

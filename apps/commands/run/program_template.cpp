@@ -67,8 +67,19 @@ result<std::string> check_of(const config::deploy_program& wanted) {
   if (wanted.check == "none" || (wanted.check.empty() && !listens)) return wanted.check;
   if (wanted.check.empty() || wanted.check == "tcp") return "tcp:{port}";
   auto check = wanted.check.starts_with('/') ? "http://localhost:{port}" + wanted.check : wanted.check;
-  if (check != "ice" && descriptor::parse_check_target(descriptor::with_port(check, 1))) return check;
+  if (check.starts_with("{port")) check.insert(0, check.find('/') != check.npos ? "http://localhost:" : "tcp:");
+  auto sample = descriptor::with_port(check, 1);
+  for (const auto& name : descriptor::port_names_in(check)) sample = descriptor::with_named_ports(sample, {{name, 1}});
+  if (check != "ice" && descriptor::parse_check_target(sample)) return check;
   return fail(errc::invalid_argument, "--check: expected a path such as /health, tcp, none, or a URL with {{port}}");
+}
+
+descriptor::port_names port_names_of(const config::deploy_program& wanted) {
+  auto out = descriptor::port_names_in(wanted.check);
+  for (const auto* texts : {&wanted.command, &wanted.environment}) {
+    for (const auto& text : *texts) out.merge(descriptor::port_names_in(text));
+  }
+  return out;
 }
 
 result<std::string> stop_signal_of(const config::deploy_program& wanted) {
@@ -129,6 +140,8 @@ result<program_template> template_of(config::deploy_program wanted) {
                 "--start-first and --port exclude each other, because two copies cannot share a port");
   }
   if (const auto resolved = resolve_program(wanted); !resolved) return fail(resolved.error());
+  const auto more_ports = port_names_of(wanted);
+  if (const auto valid = descriptor::check_port_names(more_ports); !valid) return fail(valid.error());
   program_template out{as_literal(wanted.command.front()), as_literal(wanted.directory),
                        wanted.is_on_demand ? "on-demand" : "always", as_literal(wanted.user)};
   if (const auto timeout = parse_duration(wanted.stop_timeout)) {
@@ -142,6 +155,7 @@ result<program_template> template_of(config::deploy_program wanted) {
   add_property("Muster.Ice", "0");
   add_property("Muster.Service.Name", wanted.name);
   add_property("Muster.Service.Port", wanted.port != 0 ? std::to_string(wanted.port) : "auto");
+  add_property(descriptor::port_names_property, fmt::to_string(fmt::join(more_ports, ",")));
   add_property("Muster.Check.Implied", wanted.check == "none" ? "0" : "");
   add_property("Muster.Service.Tags", fmt::to_string(fmt::join(wanted.tags, ",")));
   add_property("Muster.Service.OnDemand", wanted.is_on_demand ? "1" : "");

@@ -13,6 +13,7 @@ namespace {
 
 constexpr const char* run_help =
     "The program and its arguments follow `--`. Each copy gets a free port, as {port} in its arguments and as $PORT. "
+    "Each {port.NAME} is a further one, also as $PORT_NAME. "
     "No file is copied: the program and the folder must have the same paths on each node.\n"
     "The command waits until all copies pass their check. With other arguments, it replaces one copy after the other, "
     "and goes back at the first failure. Give all options again, or --keep. `muster app rollback` brings an earlier "

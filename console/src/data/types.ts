@@ -154,6 +154,7 @@ export interface Instance {
   source: string;
   address: string | null;
   port: number;
+  ports?: Record<string, number>;
   health: string;
   idle: boolean;
   starting: boolean;

@@ -104,7 +104,7 @@ const CheckItem = ({ check }: { check: Check }): ReactElement => (
 );
 
 function InstancePage({ instance, service }: { instance: Instance; service: string }): ReactElement {
-  const { source, server, node, tags, meta, checks, history } = instance;
+  const { source, server, node, ports = {}, tags, meta, checks, history } = instance;
   return (
     <Page
       title={instance.id}
@@ -118,6 +118,9 @@ function InstancePage({ instance, service }: { instance: Instance; service: stri
           <Facts
             facts={{
               Address: instance.address && <code>{addressOf(instance)}</code>,
+              Ports: Object.keys(ports).length > 0 && (
+                <Tags tags={Object.entries(ports).map((pair) => pair.join(" = "))} />
+              ),
               Source: source,
               Server: server && <Link page="servers" name={server} />,
               Node: node && server ? <Link page="nodes" name={node} /> : node,

@@ -67,6 +67,12 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
     agent_.want(topic, of_topic == agents::coverage::known);
     found = std::max(found, of_topic);
   }
+  if (const auto& near = asked.wanted.near; !near.empty() && near != consul::own_node) {
+    const auto of_hosts = known->of_topic(agents::all_hosts);
+    agent_.want(std::string{agents::all_hosts}, of_hosts == agents::coverage::known);
+    // Without that node's zone the order is worse, but the answer is still of use.
+    if (of_hosts != agents::coverage::unknown) found = std::max(found, of_hosts);
+  }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;
   return fail(errc::unavailable, "this agent reaches no replica, and has not learnt this from one");
 }

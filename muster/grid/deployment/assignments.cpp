@@ -6,6 +6,7 @@
 
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
+#include "muster/grid/deployment/server_features.hpp"
 
 namespace muster::deployment {
 namespace {
@@ -42,10 +43,10 @@ result<void> check_may_run(const descriptor::server_entry& server, const node_se
     return fail(errc::permission_denied, "server '{}': the certificate of node '{}' lets it run no programs", server.id,
                 server.node);
   }
-  const bool is_new = sessions.version_of(server.node) >= node_protocol::version_with_environment_files;
-  if (is_new || !descriptor::has_environment_file(server)) return {};
-  return fail(errc::incompatible, "server '{}': node '{}' is too old for a file of variables; upgrade it", server.id,
-              server.node);
+  const auto* missing = missing_feature(server, sessions.version_of(server.node));
+  if (missing == nullptr) return {};
+  return fail(errc::incompatible, "server '{}': node '{}' is too old for a {}; upgrade it", server.id, server.node,
+              missing->name);
 }
 
 }  // namespace

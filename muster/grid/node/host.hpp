@@ -8,6 +8,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/error.hpp"
+#include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 
@@ -102,6 +103,7 @@ struct host_action {
 struct start_facts {
   std::uint16_t port{0};          ///< 0 unless the host has chosen one
   std::uint64_t error_offset{0};  ///< where the output of this process begins in its journal or standard error
+  named_ports more_ports{};
 
   friend bool operator==(const start_facts&, const start_facts&) = default;
 };

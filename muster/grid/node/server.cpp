@@ -230,7 +230,7 @@ void server::check_activation() {
 }
 
 void server::configure_check() {
-  if (health_.configure(desired_plan_, history_.last_start.port) && run_) run_->checks = {};
+  if (health_.configure(desired_plan_, history_.last_start) && run_) run_->checks = {};
 }
 
 // --- Failures ---
@@ -405,7 +405,7 @@ node_protocol::server_status server::status() const {
     snapshot.warning.text.append(snapshot.warning.text.empty() ? "" : "; ").append(history_.start_warning);
   }
   snapshot.ends = history_.ends;
-  snapshot.port.number = history_.last_start.port;
+  snapshot.port = {history_.last_start.port, history_.last_start.more_ports};
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
   snapshot.deactivation_timeout =

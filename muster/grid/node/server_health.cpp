@@ -1,6 +1,7 @@
 #include "muster/grid/node/server_health.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace muster::grid_node {
 namespace {
@@ -39,7 +40,7 @@ void server_health::describe(const std::optional<process_run>& run, node_protoco
   out.warning.text = fmt::format(
       "it has not listened on $PORT ({}) yet, so it passes as a worker; give --port if it has a port of its own, or "
       "--check none if it needs none",
-      port_);
+      listed_.number);
 }
 
 // --- Failures ---
@@ -91,21 +92,23 @@ std::optional<result<void>> server_health::failure_verdict() const {
 
 // --- Checks ---
 
-bool server_health::configure(shared_plan plan, std::uint16_t port) {
+bool server_health::configure(shared_plan plan, const start_facts& start) {
   plan_ = std::move(plan);
-  port_ = port;
   const descriptor::server_plan none;
   const auto value_of = descriptor::properties_of(plan_ ? *plan_ : none);
   traits_ = descriptor::read_program_traits(value_of);
+  listed_ = {traits_.has_chosen_port ? start.port : std::uint16_t{0}, start.more_ports};
+  const auto fixed_port = value_of("Muster.Service.Port");
+  std::from_chars(fixed_port.begin(), fixed_port.end(), listed_.number);
   set_service(std::string{value_of("Muster.Service.Name")});
   // The master has validated the properties. An older master has not, and then the server has no check.
-  auto check = descriptor::read_server_check(value_of, port).value_or(std::nullopt);
+  auto check = descriptor::read_server_check(value_of, start.port, start.more_ports).value_or(std::nullopt);
   is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && value_of("Muster.Check.Implied") != "0";
   if (is_check_implied_) {
     const auto with_check = [&](const std::string& name) {
       return name == "Muster.Check" ? "tcp:{port}" : value_of(name);
     };
-    check = descriptor::read_server_check(with_check, port).value_or(std::nullopt);
+    check = descriptor::read_server_check(with_check, start.port).value_or(std::nullopt);
   }
   return std::exchange(check_, check) != check;
 }
@@ -131,8 +134,8 @@ std::optional<duration> server_health::warm_up_pause(const process_run& run) con
 }
 
 bool server_health::checks_listed_port() const {
-  if (traits_.has_chosen_port) return check_->port == port_;
-  return std::to_string(check_->port) == descriptor::properties_of(*plan_)("Muster.Service.Port");
+  const auto is_checked = [this](const auto& named) { return named.second == check_->port; };
+  return listed_.number != 0 && (check_->port == listed_.number || std::ranges::any_of(listed_.named, is_checked));
 }
 
 void server_health::begin_check(process_run& run) {
@@ -141,6 +144,7 @@ void server_health::begin_check(process_run& run) {
   if (check_->protocol != descriptor::check_protocol::ice) {
     check_port call{*check_, /*wants_warning=*/!checks.has_passed};
     if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
+    call.listed_port = listed_.number;
     // Otherwise an update that listens only on loopback would replace all copies that serve.
     call.must_listen_there = effects_.shared.reachable_listeners.contains(service_);
     checks.tickets.insert(effects_.call_remote(std::move(call)));

@@ -12,9 +12,9 @@ class server_health {
  public:
   explicit server_health(server_effects effects) : effects_{std::move(effects)} {}
 
-  /// Reads the check from the desired plan, which may be null. `port` is the one that the host has chosen for the last
-  /// process. Returns true if the check has changed, so that earlier results say nothing.
-  bool configure(shared_plan plan, std::uint16_t port);
+  /// Reads the check from the desired plan, which may be null. `start` has the ports that the host has chosen for the
+  /// last process. Returns true if the check has changed, so that earlier results say nothing.
+  bool configure(shared_plan plan, const start_facts& start);
   /// Forgives failures and begins a check, if that is due.
   void advance(process_run& run);
   [[nodiscard]] instant next_deadline(const process_run& run) const noexcept;
@@ -57,6 +57,7 @@ class server_health {
   }
   /// The time from a failed check to the next one, for a process that is awaited eagerly.
   [[nodiscard]] std::optional<duration> warm_up_pause(const process_run& run) const noexcept;
+  /// Whether the check calls one of the ports that callers find.
   [[nodiscard]] bool checks_listed_port() const;
   void set_service(std::string name);
   void begin_check(process_run& run);
@@ -66,7 +67,7 @@ class server_health {
   const server_effects effects_;
 
   shared_plan plan_;
-  std::uint16_t port_{0};
+  node_protocol::chosen_port listed_;  ///< its number may also be a fixed one
   descriptor::program_traits traits_;
   std::string service_;  ///< may be empty
   std::optional<descriptor::health_check> check_;

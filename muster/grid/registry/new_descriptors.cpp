@@ -34,12 +34,13 @@ bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::stat
   return deployed && std::ranges::any_of(descriptor::expand_application(*deployed).servers, has_new_value);
 }
 
-std::set<std::string> nodes_with_environment_files(const catalog::change& change, const catalog::state& current) {
+std::set<std::string> nodes_that_need(const deployment::server_feature& feature, const catalog::change& change,
+                                      const catalog::state& current) {
   const auto deployed = descriptor_after(change, current);
   if (!deployed) return {};
   std::set<std::string> out;
   for (const auto& entry : descriptor::expand_application(*deployed).servers) {
-    if (descriptor::has_environment_file(entry)) out.insert(entry.node);
+    if (feature.is_used_by(entry)) out.insert(entry.node);
   }
   return out;
 }

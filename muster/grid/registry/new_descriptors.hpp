@@ -5,6 +5,7 @@
 
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/state.hpp"
+#include "muster/grid/deployment/server_features.hpp"
 
 namespace muster::registry {
 
@@ -12,8 +13,8 @@ namespace muster::registry {
 /// stop that server. This expands the descriptor, which may take long.
 [[nodiscard]] bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::state& current);
 
-/// The nodes of the servers that the change deploys with a file of variables. It expands the descriptor too.
-[[nodiscard]] std::set<std::string> nodes_with_environment_files(const catalog::change& change,
-                                                                 const catalog::state& current);
+/// The nodes of the servers that the change deploys with this feature. It expands the descriptor too.
+[[nodiscard]] std::set<std::string> nodes_that_need(const deployment::server_feature& feature,
+                                                    const catalog::change& change, const catalog::state& current);
 
 }  // namespace muster::registry

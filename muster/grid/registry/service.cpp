@@ -44,19 +44,20 @@ bool ends_process(replication::event_kind kind) {
   return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
 }
 
-/// An old node would start the server without its variables, and an old replica would give it to such a node.
-result<void> check_environment_files(const catalog::change& change, const publisher& published) {
+/// An old node would start the server without it, and an old replica would give it to such a node.
+result<void> check_feature(const deployment::server_feature& feature, const catalog::change& change,
+                           const publisher& published) {
   const auto state = published.current();
   std::set<std::string> old_nodes;
   for (const auto& node : state->nodes.seen_nodes) {
-    if (node.protocol_version < node_protocol::version_with_environment_files) old_nodes.emplace(node.id());
+    if (node.protocol_version < feature.protocol_version) old_nodes.emplace(node.id());
   }
-  auto replicas_are_new = published.check_all_run(std::string{release_with_environment_files});
+  auto replicas_are_new = published.check_all_run(std::string{feature.release});
   if (replicas_are_new && old_nodes.empty()) return {};
-  for (const auto& node : nodes_with_environment_files(change, state->view.state)) {
+  for (const auto& node : nodes_that_need(feature, change, state->view.state)) {
     if (!replicas_are_new) return replicas_are_new;
     if (!old_nodes.contains(node)) continue;
-    return fail(errc::incompatible, "node '{}' is too old for a file of variables; upgrade it", node);
+    return fail(errc::incompatible, "node '{}' is too old for a {}; upgrade it", node, feature.name);
   }
   return {};
 }
@@ -329,7 +330,9 @@ void service::propose_here(catalog::change change, change_done done) {
     if (deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
   }
   if (deploys(change)) {
-    if (const auto usable = check_environment_files(change, publisher_); !usable) return done(fail(usable.error()));
+    for (const auto& feature : deployment::server_features) {
+      if (const auto usable = check_feature(feature, change, publisher_); !usable) return done(fail(usable.error()));
+    }
     if (publisher_.check_all_run(std::string{release_with_versions})) begin_history(change);
   }
   driver_.propose(change, std::move(done));

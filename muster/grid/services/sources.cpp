@@ -116,6 +116,14 @@ verdict judge_by(const catalog::service_check& worst, std::string_view subject) 
   return {last.status, fmt::format("{}{}{}", cause, excerpt.empty() ? "" : ": ", excerpt)};
 }
 
+void add_named_ports(service_instance& described, named_ports chosen) {
+  if (chosen.empty()) return;
+  chosen[descriptor::default_port_name] = described.port;
+  auto with_ports = described;
+  set_ports(with_ports, chosen);
+  if (check_limits(with_ports)) described = std::move(with_ports);
+}
+
 }  // namespace
 
 instance instance_of(const std::shared_ptr<const catalog::registration>& record) {
@@ -193,8 +201,9 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
   }
   if (declared.name.empty()) return out;
   declared.id = server.id;
-  if (const auto* reported = grid.servers.find(server.id); reported != nullptr && traits.has_chosen_port) {
-    declared.port = reported->status.port.number;
+  if (const auto* reported = grid.servers.find(server.id); reported != nullptr) {
+    if (traits.has_chosen_port) declared.port = reported->status.port.number;
+    add_named_ports(declared, reported->status.port.named);
   }
   auto judged = judge(/*adapter=*/nullptr);
   if (judged.status == health::passing && traits.has_chosen_port && declared.port == 0) {
@@ -216,8 +225,9 @@ instance as_reported(instance deployed, const node_protocol::server_status& stat
       described.address.clear();
       set_endpoint(described, adapter->proxy.content());
     }
-  } else if (status.port.number != 0) {
-    described.port = status.port.number;
+  } else {
+    if (status.port.number != 0) described.port = status.port.number;
+    add_named_ports(described, status.port.named);
   }
   if (described != deployed.record->instance) deployed.record = record_of(std::move(described));
   if (!status.is_enabled) {

@@ -50,6 +50,8 @@ struct instance {
   bool may_fail{false};  ///< its service is no problem: it starts on demand, or its replica group is the problem
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
   std::shared_ptr<const catalog::host> host{};  ///< null unless it runs beside an agent, or on an external host
+  std::uint64_t created_index{0};               ///< see `view`
+  std::uint64_t modified_index{0};
 
   [[nodiscard]] const std::string& id() const noexcept { return record->instance.id; }
   [[nodiscard]] const std::string& address() const noexcept { return record->address(); }

@@ -91,6 +91,8 @@ bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
     next.history.push_back({has_own_time ? next.record->since_ms : now_ms, next.verdict.status, next.verdict.reason});
   }
   whole.index = ++view_.index;
+  next.created_index = known != nullptr ? known->created_index : view_.index;
+  next.modified_index = view_.index;
   const bool is_new_entry = known == nullptr || !have_same_entry(*known, next);
   if (is_new_entry) view_.catalog_index = view_.index;
   tally(whole, next, 1);

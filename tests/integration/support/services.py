@@ -15,6 +15,14 @@ from support.ports import free_port
 from support.program import Program
 
 
+def without_indexes(item):
+    """The indexes of an instance are each process's own, so they would keep answers from being compared."""
+    if not item.get("ModifyIndex"):
+        return item
+    rest = {key: value for key, value in item.items() if key not in ("CreateIndex", "ModifyIndex")}
+    return rest | {"CreateIndex": 0, "ModifyIndex": 0} if "ServiceID" in item else rest
+
+
 class Agent:
     def __init__(self, port, source="127.0.0.1", headers=None):
         self.port, self.source, self.headers = port, source, headers or {}
@@ -31,7 +39,8 @@ class Agent:
             response = connection.getresponse()
             self.index = int(dict(response.getheaders()).get("X-Consul-Index", 0))
             text = response.read().decode()
-        return response.status, json.loads(text) if response.status == 200 and text else text
+        is_json = response.status == 200 and text
+        return response.status, json.loads(text, object_hook=without_indexes) if is_json else text
 
     def call(self, method, target, body=None, status=200):
         found, answer = self.receive(self.send(method, target, body))

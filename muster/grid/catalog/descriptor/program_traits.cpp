@@ -13,7 +13,8 @@ namespace muster::descriptor {
 program_traits read_program_traits(const property_source& value_of) {
   return {.uses_ice = value_of("Muster.Ice") != "0",
           .has_chosen_port = value_of("Muster.Service.Port") == "auto",
-          .wakes_by_name = value_of("Muster.Service.OnDemand") == "1"};
+          .wakes_by_name = value_of("Muster.Service.OnDemand") == "1",
+          .more_ports = split_port_names(value_of(port_names_property))};
 }
 
 result<void> check_program_traits(const property_source& value_of) {
@@ -22,6 +23,9 @@ result<void> check_program_traits(const property_source& value_of) {
     const auto value = value_of(name);
     if (value.empty() || value == "0" || value == "1") continue;
     return fail(errc::invalid_argument, "{}={}: expected 0 or 1", name, value.substr(0, 100));
+  }
+  if (const auto valid = check_port_names(read_program_traits(value_of).more_ports); !valid) {
+    return fail(errc::invalid_argument, "{}: {}", port_names_property, valid.error().message);
   }
   const auto signal = read_stop_signal(value_of("Muster.StopSignal"));
   return signal ? result<void>{} : fail(errc::invalid_argument, "Muster.StopSignal: {}", signal.error().message);
@@ -41,6 +45,10 @@ bool has_environment_file(const server_entry& server) {
   return !property_index{server.server->propertySet.properties}[environment_file_property].empty();
 }
 
+bool has_named_ports(const server_entry& server) {
+  return !property_index{server.server->propertySet.properties}[port_names_property].empty();
+}
+
 property_source properties_of(const server_plan& plan) {
   return [&plan](const std::string& name) -> std::string_view {
     if (plan.communicators.empty()) return {};
@@ -50,7 +58,8 @@ property_source properties_of(const server_plan& plan) {
   };
 }
 
-result<std::optional<health_check>> read_server_check(const property_source& value_of, std::uint16_t chosen_port) {
+result<std::optional<health_check>> read_server_check(const property_source& value_of, std::uint16_t chosen_port,
+                                                      named_ports more_ports) {
   const auto traits = read_program_traits(value_of);
   std::string target{value_of("Muster.Check")};
   if (const auto port = value_of("Muster.Service.Port"); target.empty() && !port.empty()) {
@@ -60,6 +69,8 @@ result<std::optional<health_check>> read_server_check(const property_source& val
   }
   // Before the first start there is no port, and any number tells whether the check is valid.
   if (traits.has_chosen_port) target = with_port(target, std::max<std::uint16_t>(chosen_port, 1));
+  for (const auto& name : traits.more_ports) more_ports.try_emplace(name, 1);
+  target = with_named_ports(std::move(target), more_ports);
   return read_health_check(
       [&](const std::string& name) { return name == "Muster.Check" ? std::string_view{target} : value_of(name); });
 }
@@ -79,6 +90,16 @@ server_plan with_port(server_plan plan, std::uint16_t port) {
   plan.environment.insert(plan.environment.begin(), "PORT={port}");
   for (auto* texts : {&plan.options, &plan.environment}) {
     for (auto& text : *texts) text = with_port(text, port);
+  }
+  return plan;
+}
+
+server_plan with_named_ports(server_plan plan, const named_ports& ports) {
+  for (auto* texts : {&plan.options, &plan.environment}) {
+    for (auto& text : *texts) text = with_named_ports(std::move(text), ports);
+  }
+  for (const auto& [name, number] : ports) {
+    plan.environment.insert(plan.environment.begin(), fmt::format("{}={}", port_variable(name), number));
   }
   return plan;
 }

@@ -9,6 +9,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/descriptor/health_check.hpp"
+#include "muster/grid/catalog/descriptor/port_names.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 
 namespace muster::descriptor {
@@ -24,6 +25,7 @@ struct program_traits {
   bool uses_ice{true};          ///< false with `Muster.Ice=0`
   bool has_chosen_port{false};  ///< `Muster.Service.Port=auto`
   bool wakes_by_name{false};    ///< `Muster.Service.OnDemand=1`
+  port_names more_ports{};
 
   friend bool operator==(const program_traits&, const program_traits&) = default;
 };
@@ -35,17 +37,20 @@ struct program_traits {
 /// `Muster.StopSignal`. An empty text means SIGTERM.
 [[nodiscard]] result<std::string> read_stop_signal(std::string_view text);
 [[nodiscard]] bool has_environment_file(const server_entry& server);
+[[nodiscard]] bool has_named_ports(const server_entry& server);
 /// The plan must outlive the result.
 [[nodiscard]] property_source properties_of(const server_plan& plan);
 
 /// Like `read_health_check`, for a process that has got `chosen_port`. A program without Ice that wakes by its name has
 /// a check of its port by default, because callers wait until it passes.
 [[nodiscard]] result<std::optional<health_check>> read_server_check(const property_source& value_of,
-                                                                    std::uint16_t chosen_port);
+                                                                    std::uint16_t chosen_port,
+                                                                    named_ports more_ports = {});
 
 /// Replaces each `{port}`. It leaves `${port}`, which is meant for a shell.
 [[nodiscard]] std::string with_port(std::string_view text, std::uint16_t port);
 /// Puts the port into the plan's options and environment, and adds the variable `PORT`.
 [[nodiscard]] server_plan with_port(server_plan plan, std::uint16_t port);
+[[nodiscard]] server_plan with_named_ports(server_plan plan, const named_ports& ports);
 
 }  // namespace muster::descriptor

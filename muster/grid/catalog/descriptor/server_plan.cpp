@@ -24,7 +24,7 @@ server_plan fixed_at_start(server_plan plan) {
 bool needs_restart(const server_plan& before, const server_plan& after) {
   const auto start_of = [](const server_plan& plan) {
     const auto traits = read_program_traits(properties_of(plan));
-    return std::pair{traits.uses_ice, traits.has_chosen_port};
+    return std::tuple{traits.uses_ice, traits.has_chosen_port, traits.more_ports};
   };
   return fixed_at_start(before) != fixed_at_start(after) || start_of(before) != start_of(after);
 }

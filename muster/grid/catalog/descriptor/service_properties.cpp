@@ -52,9 +52,9 @@ result<service_instance> read_service_properties(const IceGrid::ServerDescriptor
       out.tags = split_tags(value);
     } else if (key.starts_with("Meta.")) {
       out.meta[key.substr(key.find('.') + 1)] = value;
-    } else if (key != "OnDemand") {
+    } else if (key != "OnDemand" && key != "Ports") {
       return fail(errc::invalid_argument,
-                  "{}: no such property; there are Name, Port, Address, Tags, Meta.KEY and OnDemand",
+                  "{}: no such property; there are Name, Port, Ports, Address, Tags, Meta.KEY and OnDemand",
                   name.substr(0, 100));
     }
   }

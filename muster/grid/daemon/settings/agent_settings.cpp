@@ -47,6 +47,7 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
   for (const auto& [name, value] : properties) {
     if (name.starts_with(meta_prefix) && !value.empty()) out.meta.emplace(name.substr(meta_prefix.size()), value);
   }
+  out.services.position = {reader.text("IceGrid.Node.Name"), out.address, zone_in(out.meta)};
   if (auto status = reader.outcome(); !status) return fail(status.error());
   if (auto status = check_anonymous_right("Muster.Agent.Http.Anonymous", out.anonymous_right); !status) {
     return fail(status.error());

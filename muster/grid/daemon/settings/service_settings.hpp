@@ -6,6 +6,7 @@
 #include <vector>
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
+#include "muster/grid/daemon/settings/machine_position.hpp"
 
 namespace muster::config {
 
@@ -34,6 +35,7 @@ struct service_settings {
   std::chrono::seconds agent_remove_after{600};  ///< how long a silent agent stays listed
   bool pauses_removal{true};  ///< while most checks are silent; an agent is too close to its checks to doubt them
   std::chrono::seconds agent_forget_after{3600};  ///< how long a lost agent is a problem
+  machine_position position{};                    ///< of an agent
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };

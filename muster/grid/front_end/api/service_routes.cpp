@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 #include "muster/base/duration_text.hpp"
+#include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/services/idle.hpp"
@@ -44,6 +45,7 @@ json::object describe_instance(const services::instance& one) {
           {"source", to_string(one.source)},
           {"address", text_or_null(one.address())},
           {"port", one.port()},
+          {"ports", json::value_from(ports_of(one.record->instance))},
           {"health", to_string(one.verdict.status)},
           {"idle", one.verdict.is_idle},
           {"starting", services::is_starting(one)},

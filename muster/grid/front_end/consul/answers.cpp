@@ -29,12 +29,22 @@ bool is_named(std::string_view name, std::string_view wanted) {
   return name.size() == wanted.size() && in_lower_case(name) == in_lower_case(wanted);
 }
 
+template <typename Item, typename NodeOf>
+void sort_by_distance(const reading& in, std::vector<Item>& items, const NodeOf& node_of_item) {
+  if (!in.origin) return;
+  std::ranges::stable_sort(items, {}, [&](const Item& item) {
+    const node_ref node = node_of_item(item);
+    return services::distance_between(*in.origin, node.host, node.address);
+  });
+}
+
 instance_list of_service(const reading& in, bool wants_passing = false) {
   const auto* service = in.state.services.find(in.wanted.name);
   if (service == nullptr) return {};
   auto out = service->callable(wants_passing ? health::passing : health::critical);
   std::erase_if(
       out, [&](const auto* one) { return !one->has_tags(in.wanted.tags) || !has_wanted_meta(in, one->host.get()); });
+  sort_by_distance(in, out, [](const auto* one) { return node_of(*one); });
   return out;
 }
 
@@ -103,6 +113,8 @@ json::object catalog_entry(const reading& in, const services::instance& one) {
     const std::string key{member.key()};
     entry["Service" + (key == "Service" ? "Name" : key)] = std::move(member.value());
   }
+  entry["CreateIndex"] = one.created_index;
+  entry["ModifyIndex"] = one.modified_index;
   entry["ServiceKind"] = "";
   entry["ServiceProxy"] = json::object{{"MeshGateway", json::object{}}, {"Expose", json::object{}}};
   return entry;
@@ -124,7 +136,7 @@ result<written> node_text(const reading& in, bool is_list) {
   for (const auto* one : instances) by_id[one->id()] = one;
   item_writer out{is_list ? "[]" : "{}", in};
   for (const auto& [id, one] : by_id) {
-    is_list ? out.add(service_json(*one->record)) : out.add(id, service_json(*one->record));
+    is_list ? out.add(service_json(*one)) : out.add(id, service_json(*one));
   }
   return out.finish().map([&](const written& listed) {
     return written{fmt::format(R"({{"Node":{},"Services":{}}})", serialize_json(node_json(in, {host, in.wanted.name})),
@@ -161,7 +173,7 @@ result<written> catalog_services(const reading& in) {
 
 result<written> catalog_service(const reading& in) {
   item_writer out{"[]", in};
-  for (const auto* one : of_service(in)) out.add(catalog_entry(in, *one));
+  for (const auto* one : of_service(in)) out.add_at(node_of(*one), catalog_entry(in, *one));
   return out.finish();
 }
 
@@ -169,7 +181,9 @@ result<written> catalog_nodes(const reading& in) {
   auto nodes = hosts_of(in);
   for (const auto* one : of_node(in)) nodes.try_emplace(one->host_name(), node_of(*one));
   item_writer out{"[]", in};
-  for (const auto& [name, node] : nodes) out.add(node_json(in, node));
+  std::vector<std::pair<std::string_view, node_ref>> sorted{nodes.begin(), nodes.end()};
+  sort_by_distance(in, sorted, [](const auto& entry) { return entry.second; });
+  for (const auto& [name, node] : sorted) out.add_at(node, node_json(in, node));
   return out.finish();
 }
 
@@ -182,9 +196,9 @@ result<written> health_service(const reading& in) {
     json::array checks;
     add_host_checks(one->host.get(), checks);
     add_instance_checks(*one, checks);
-    out.add(json::object{{"Node", node_json(in, node_of(*one))},
-                         {"Service", service_json(*one->record)},
-                         {"Checks", std::move(checks)}});
+    out.add_at(node_of(*one), json::object{{"Node", node_json(in, node_of(*one))},
+                                           {"Service", service_json(*one)},
+                                           {"Checks", std::move(checks)}});
   }
   return out.finish();
 }

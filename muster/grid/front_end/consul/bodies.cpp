@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 #include "muster/base/ascii.hpp"
+#include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/consul/field_reader.hpp"
 
@@ -105,6 +106,28 @@ void read_checks(field_reader& in, catalog::registration& record, sender from, r
   }
 }
 
+void read_ports(field_reader& in, service_instance& instance, result<void>& outcome) {
+  const auto& list = in.take("Ports");
+  if (is_blank(list) || !in.require(list.is_array(), "Ports", "a list")) return;
+  named_ports ports;
+  std::vector<std::uint16_t> defaults;
+  for (const auto& item : list.get_array()) {
+    field_reader fields{item, "each of Ports", outcome};
+    const auto name = fields.text("Name");
+    fields.require(is_port_name(name), "a port's Name", "1 to 63 letters, digits, - or _");
+    fields.require(!ports.contains(name), "a port's Name", "unique");
+    fields.read("Port", ports[name]);
+    fields.require(ports[name] != 0, "each Port of Ports", "a number from 1 to 65535");
+    if (fields.flag("Default")) defaults.push_back(ports[name]);
+    fields.refuse_unread();
+  }
+  if (!in.require(defaults.size() == 1, "exactly one of Ports", "the Default")) return;
+  // An answer has both fields, and a client may send it back.
+  in.require(instance.port == 0 || instance.port == defaults.front(), "Port", "left out beside Ports");
+  instance.port = defaults.front();
+  set_ports(instance, ports);
+}
+
 /// Reads all but the checks. `name_field` has the service's name.
 catalog::registration read_instance(field_reader& in, std::string_view name_field, result<void>& outcome) {
   if ((!is_blank(in.take("Kind")) || !is_blank(in.take("Connect")) || !is_blank(in.take("Proxy"))) && outcome) {
@@ -120,6 +143,7 @@ catalog::registration read_instance(field_reader& in, std::string_view name_fiel
   in.read("Port", record.instance.port);
   in.read("Tags", record.instance.tags);
   in.read("Meta", record.instance.meta);
+  read_ports(in, record.instance, outcome);
   in.read("TaggedAddresses", record.tagged_addresses);
   record.allows_tag_override = in.flag("EnableTagOverride");
   if (const auto& given = in.take("Weights"); !is_blank(given)) {
@@ -135,7 +159,7 @@ catalog::registration read_service(const json::value& object, sender from, resul
   field_reader in{object, from == sender::file ? "a service" : "the body", outcome};
   auto record = read_instance(in, "Name", outcome);
   read_checks(in, record, from, outcome);
-  in.ignore({"Token"});
+  in.ignore({"Token", "CreateIndex", "ModifyIndex"});
   in.refuse_unread();
   return record;
 }

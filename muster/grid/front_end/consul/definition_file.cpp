@@ -51,7 +51,7 @@ result<json::value> parse_json_file(std::string_view text) {
 bool is_whole(double number) { return std::abs(number) < 1e15 && std::trunc(number) == number; }
 
 /// In Consul's files a block may stand for a list of one, and a list of blocks for their union. This gives a block the
-/// form of a request, with all its services and checks in the lists `services` and `checks`.
+/// form of a request, with its services, checks and ports in the lists of these names.
 json::value in_plain_form(const json::value& block, bool may_have_lists) {
   json::object out;
   const auto add_members = [&](const json::object& members) {
@@ -60,7 +60,7 @@ json::value in_plain_form(const json::value& block, bool may_have_lists) {
       const bool is_single = key == "service" || key == "check";
       if (is_single) key += 's';
       const auto& value = member.value();
-      if (key != "services" && key != "checks") {
+      if (key != "services" && key != "checks" && key != "ports") {
         out[member.key()] = in_plain_form(value, /*may_have_lists=*/false);
         continue;
       }

@@ -3,6 +3,7 @@
 #include <boost/json/value_from.hpp>
 #include <utility>
 #include "muster/base/json_output.hpp"
+#include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 
 namespace muster::consul {
@@ -18,6 +19,15 @@ void item_writer::add(const json::value& item) {
   if (admits(item)) next().append(serialize_json(item));
 }
 
+void item_writer::add_at(const node_ref& node, const json::value& item) {
+  const auto size_before = text_.size();
+  add(item);
+  if (!origin_ || text_.size() == size_before) return;
+  const auto distance = services::distance_between(*origin_, node.host, node.address);
+  least_distance_ = std::min(least_distance_, distance);
+  if (distance == least_distance_) nearest_ends_.push_back(text_.size());
+}
+
 void item_writer::add(std::string_view key, const json::value& item) {
   if (admits(item)) add_unfiltered(key, item);
 }
@@ -28,7 +38,7 @@ void item_writer::add_unfiltered(std::string_view key, const json::value& item) 
 
 result<written> item_writer::finish() {
   if (!outcome_) return fail(outcome_.error());
-  return written{std::move(text_) + end_};
+  return written{.body = std::move(text_) + end_, .nearest_ends = std::move(nearest_ends_)};
 }
 
 json::object node_json(const reading& in, const node_ref& node, std::string_view meta_key) {
@@ -42,7 +52,7 @@ json::object node_json(const reading& in, const node_ref& node, std::string_view
           {"TaggedAddresses", has_tagged ? json::value_from(host->tagged_addresses)
                                          : json::value(json::object{{"lan", address}, {"wan", address}})},
           {meta_key, host != nullptr ? json::value_from(host->meta) : json::value(json::object())},
-          // Typed clients need these two. Muster has no index for a single entry.
+          // Typed clients need these two. Muster has no index for a node.
           {"CreateIndex", 0},
           {"ModifyIndex", 0}};
 }
@@ -56,11 +66,25 @@ json::object service_json(const catalog::registration& record) {
                    {"Meta", json::value_from(record.instance.meta)},
                    {"Weights", json::object{{"Passing", record.passing_weight}, {"Warning", record.warning_weight}}},
                    {"EnableTagOverride", record.allows_tag_override}};
+  json::array ports;
+  bool has_default = false;
+  for (const auto& [name, number] : ports_of(record.instance)) {
+    const bool is_default = number == record.instance.port && !std::exchange(has_default, true);
+    ports.emplace_back(json::object{{"Name", name}, {"Port", number}, {"Default", is_default}});
+  }
+  if (!ports.empty()) out["Ports"] = std::move(ports);
   if (record.tagged_addresses.empty()) return out;
   auto& tagged = out["TaggedAddresses"].emplace_object();
   for (const auto& [tag, at] : record.tagged_addresses) {
     tagged[tag] = json::object{{"Address", at.address}, {"Port", at.port}};
   }
+  return out;
+}
+
+json::object service_json(const services::instance& one) {
+  auto out = service_json(*one.record);
+  out["CreateIndex"] = one.created_index;
+  out["ModifyIndex"] = one.modified_index;
   return out;
 }
 

@@ -4,22 +4,27 @@
 #include <string>
 #include <string_view>
 #include "muster/grid/front_end/consul/query.hpp"
+#include "muster/grid/services/nearness.hpp"
 
 /// The parts of which Consul's answers are made. Internal to this folder.
 namespace muster::consul {
 
 namespace json = boost::json;
 
+struct node_ref;
+
 /// Writes a list or an object item by item, so that a long one never exists as a tree. It leaves out the items that the
 /// query's filter does not match.
 class item_writer {
  public:
   item_writer(std::string_view brackets, const reading& in)
-      : filter_{in.filter}, text_{brackets.substr(0, 1)}, end_{brackets.back()} {}
+      : filter_{in.filter}, origin_{in.origin}, text_{brackets.substr(0, 1)}, end_{brackets.back()} {}
 
   /// Whether the filter matches. If it does not suit the item, `finish` fails.
   [[nodiscard]] bool admits(const json::value& item);
   void add(const json::value& item);
+  /// For a list that is sorted by `sort_by_distance`.
+  void add_at(const node_ref& node, const json::value& item);
   void add(std::string_view key, const json::value& item);
   void add_unfiltered(std::string_view key, const json::value& item);
   [[nodiscard]] result<written> finish();
@@ -28,6 +33,9 @@ class item_writer {
   std::string& next() { return text_.size() > 1 ? text_ += ',' : text_; }
 
   const std::optional<filter>& filter_;
+  const std::optional<config::machine_position>& origin_;
+  services::distance least_distance_{services::distance::elsewhere};
+  std::vector<std::size_t> nearest_ends_;
   std::string text_;
   char end_;
   result<void> outcome_;
@@ -45,6 +53,8 @@ struct node_ref {
 
 [[nodiscard]] json::object node_json(const reading& in, const node_ref& node, std::string_view meta_key = "Meta");
 [[nodiscard]] json::object service_json(const catalog::registration& record);
+/// With its indexes.
+[[nodiscard]] json::object service_json(const services::instance& one);
 /// `owner` is null for a check of the node.
 [[nodiscard]] json::object check_json(std::string_view node, const catalog::registration* owner,
                                       const catalog::service_check& check);

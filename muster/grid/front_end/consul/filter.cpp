@@ -17,7 +17,7 @@ constexpr auto map_fields =
 /// Consul knows these fields and what is below them, but leaves them out of an answer unless they are set.
 constexpr auto omitted_fields =
     std::to_array<std::string_view>({"Kind", "ServiceKind", "Connect", "ServiceConnect", "Proxy", "ServiceProxy",
-                                     "Namespace", "Partition", "PeerName"});
+                                     "Namespace", "Partition", "PeerName", "Ports", "ServicePorts"});
 
 /// Applies one test to an entry.
 class field_tester {

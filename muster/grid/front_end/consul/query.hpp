@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 #include "muster/base/instant.hpp"
+#include "muster/grid/daemon/settings/machine_position.hpp"
 #include "muster/grid/front_end/consul/filter.hpp"
 #include "muster/grid/services/picture.hpp"
 
@@ -19,6 +20,8 @@ struct identity {
   std::string address{};
 };
 
+inline constexpr std::string_view own_node = "_agent";
+
 /// What a read asks for.
 struct selection {
   std::string name{};  ///< the rest of the path
@@ -28,6 +31,7 @@ struct selection {
   std::string filter_text{};
   bool wants_text{false};
   bool wants_servers{false};
+  std::string near{};  ///< a node, or `own_node`
 
   friend auto operator<=>(const selection&, const selection&) = default;
 };
@@ -38,12 +42,15 @@ struct reading {
   const identity& self;
   const selection& wanted;
   const std::optional<consul::filter>& filter;
+  std::optional<config::machine_position> origin{};  ///< of `wanted.near`
 };
 
 struct written {
   std::string body{};
   unsigned status{200};
   std::pair<std::string, std::string> header{};  ///< a further one, unless its name is empty
+  /// The first items of a list may be equally near. This is where each of them ends.
+  std::vector<std::size_t> nearest_ends{};
 };
 
 /// Which index of the `services::view` covers an answer. With `none`, it is neither kept nor waited for. A `constant`

@@ -89,6 +89,13 @@ std::uint64_t query_table::index_of(const query& asked) const {
   return asked.scope == index_scope::catalog ? view.catalog_index : view.index;
 }
 
+std::optional<config::machine_position> query_table::origin_of(const std::string& near) const {
+  if (near.empty()) return std::nullopt;
+  const auto* host = near == own_node ? state_->local.host.get() : state_->services.find_host(near);
+  if (host != nullptr) return config::machine_position{host->name, host->address, config::zone_in(host->meta)};
+  return config::machine_position{.name = near, .address = near == own_node ? self_.address : near};
+}
+
 bool query_table::is_known(const query& asked) {
   if (asked.known_hash.empty()) return asked.scope != index_scope::none && asked.known_index == index_of(asked);
   const auto current = answer_to(asked);
@@ -106,22 +113,26 @@ result<query_table::answer> query_table::answer_to(const query& asked) {
     kept_until_ = now_ + kept_time_max;
   }
   auto& kept = kept_[{asked.route, asked.wanted}];
-  if (!kept.body) {
-    kept_bytes_ += asked.wanted.name.size() + asked.wanted.filter_text.size();
+  if (kept.index == 0) {
+    kept_bytes_ += asked.wanted.name.size() + asked.wanted.filter_text.size() + 3 * asked.wanted.near.size();
     for (const auto* list : {&asked.wanted.tags, &asked.wanted.node_meta}) {
       for (const auto& item : *list) kept_bytes_ += sizeof(std::string) + item.size();
     }
   }
-  if (const auto index = index_of(asked); kept.index != index || asked.scope == index_scope::none) {
-    auto fresh = asked.write({*state_, self_, asked.wanted, asked.filter});
+  const auto origin = origin_of(asked.wanted.near);
+  if (const auto index = index_of(asked);
+      kept.index != index || kept.origin != origin || asked.scope == index_scope::none) {
+    auto fresh = asked.write({*state_, self_, asked.wanted, asked.filter, origin});
     if (!fresh) return fail(fresh.error());
     auto& text = fresh->body;
     const bool is_for_wide_watcher = asked.scope > index_scope::service && asked.known_index != 0;
     if (is_for_wide_watcher) wide_rest_ends_ = std::max(wide_rest_ends_, now_ + rest_per_byte * std::ssize(text));
-    kept_bytes_ += text.size() - (kept.body ? kept.body->size() : 0);
-    kept = {std::make_shared<const std::string>(std::move(text)), index, fresh->status, knows_master, fresh->header};
+    const auto seed = random_.below(std::max<std::size_t>(fresh->nearest_ends.size(), 1));
+    kept_bytes_ -= kept.body.size_bytes();
+    kept = {{std::move(text), std::move(fresh->nearest_ends), seed}, index, fresh->status, fresh->header, origin};
+    kept_bytes_ += kept.body.size_bytes();
   }
-  return answer{kept.body, kept.index, kept.status, knows_master, kept.header};
+  return answer{kept.body.next(), kept.index, kept.status, knows_master, kept.header};
 }
 
 }  // namespace muster::consul

@@ -9,7 +9,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include "muster/base/prng.hpp"
 #include "muster/grid/front_end/consul/query.hpp"
+#include "muster/grid/front_end/consul/rotating_body.hpp"
 
 namespace muster::consul {
 
@@ -47,15 +49,25 @@ class query_table {
     std::string service;  ///< in lower case; empty unless the query is for one
   };
 
+  struct kept_answer {
+    rotating_body body;
+    std::uint64_t index{0};
+    unsigned status{200};
+    decltype(written::header) header{};
+    std::optional<config::machine_position> origin{};
+  };
+
   void follow(const state_pointer& state, instant now);
   void wake(const std::string& service);
   waiter take(waiter_id id);
   [[nodiscard]] std::uint64_t index_of(const query& asked) const;
+  [[nodiscard]] std::optional<config::machine_position> origin_of(const std::string& near) const;
   /// Whether the caller has the answer already.
   [[nodiscard]] bool is_known(const query& asked);
   [[nodiscard]] result<answer> answer_to(const query& asked);
 
   const identity& self_;
+  prng random_{std::hash<std::string>{}(self_.name)};
   state_pointer state_{std::make_shared<services::picture>()};
   instant now_{};
   std::map<waiter_id, waiter> waiters_;
@@ -66,7 +78,7 @@ class query_table {
   /// Watchers of all services rest in proportion to the size of their answers, or they would take the whole thread.
   instant wide_rest_ends_{};
   bool has_wide_news_{false};
-  std::map<std::pair<std::string_view, selection>, answer> kept_;
+  std::map<std::pair<std::string_view, selection>, kept_answer> kept_;
   std::size_t kept_bytes_{0};
   instant kept_until_{};
 };

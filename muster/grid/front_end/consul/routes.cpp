@@ -192,6 +192,7 @@ result<query> read_query(const route_row& row, const arguments& given) {
     out.scope = index_scope::constant;
     out.extent = extent::own;
   }
+  out.wanted.near = given.value("near");
   out.known_hash = given.value("hash");
   std::erase(out.wanted.tags, "");
   std::erase(out.wanted.node_meta, "");

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 #include "muster/base/ascii.hpp"
+#include "muster/base/named_ports.hpp"
+#include "muster/grid/services/nearness.hpp"
 
 namespace muster::dns {
 namespace {
@@ -63,28 +65,49 @@ class record_set {
   std::set<record> aliases_;
 };
 
+/// Nothing if the instance has no port of this name.
+std::optional<std::uint16_t> port_for(const zone_name& name, const services::instance& one) {
+  if (name.port.empty()) return one.port();
+  for (const auto& [known, number] : ports_of(one.record->instance)) {
+    if (in_lower_case(known) == name.port) return number;
+  }
+  return std::nullopt;
+}
+
+/// An instance that warns counts only if none passes.
+void keep_nearest(std::vector<const services::instance*>& instances, const config::machine_position& from) {
+  if (instances.empty()) return;
+  const auto rank = [&](const auto* one) { return std::pair{one->verdict.status, distance_between(from, *one)}; };
+  const auto best = rank(std::ranges::min(instances, {}, rank));
+  std::erase_if(instances, [&](const auto* one) { return rank(one) != best; });
+}
+
 void add_srv_record(record_set& records, const services::instance& one, std::string_view datacenter,
-                    std::string_view domain) {
+                    const zone_name& name) {
   const auto address = config::parse_ip_address(one.address());
   if (!address && !is_host_name(one.address())) return;
   const bool passes = one.verdict.status == catalog::health::passing;
-  records.add({record_type::srv, address ? name_of(*address, datacenter, domain) : one.address(), address, one.port(),
-               passes ? one.record->passing_weight : one.record->warning_weight});
+  records.add({record_type::srv, address ? name_of(*address, datacenter, name.domain) : one.address(), address,
+               port_for(name, one).value_or(0), passes ? one.record->passing_weight : one.record->warning_weight});
 }
 
 void add_service(record_set& records, const zone_name& name, record_type type, const services::view& view,
-                 std::string_view datacenter) {
+                 const config::service_settings& settings) {
+  std::vector<const services::instance*> found;
   if (const auto choice = choose_service(name.prefix, view); choice.service != nullptr) {
     const auto is_longer_tag = [&](const std::string& tag) { return is_below(tag, choice.tags.front()); };
     for (const auto* one : choice.service->callable(catalog::health::warning)) {
       if (!one->has_tags(choice.tags)) {
         records.exists |= std::ranges::any_of(one->record->instance.tags, is_longer_tag);
-      } else if (type == record_type::srv) {
-        add_srv_record(records, *one, datacenter, name.domain);
-      } else {
-        records.add_host(one->address());
+      } else if (port_for(name, *one)) {
+        found.push_back(one);
       }
     }
+  }
+  if (name.wants_nearest) keep_nearest(found, settings.position);
+  for (const auto* one : found) {
+    type == record_type::srv ? add_srv_record(records, *one, settings.datacenter, name)
+                             : records.add_host(one->address());
   }
   if (!records.exists) records.exists = has_services_below(name.prefix, view);
 }
@@ -131,7 +154,7 @@ reply content_of(const zone_name& name, record_type type, const services::view& 
     case kind::apex: records.add({record_type::soa, name.domain}); break;
     case kind::branch: records.exists = true; break;
     case kind::address: records.add_address(name.address); break;
-    case kind::service: add_service(records, name, type, view, settings.datacenter); break;
+    case kind::service: add_service(records, name, type, view, settings); break;
     case kind::node: add_node(records, name, view); break;
   }
   return {records.exists ? response_code::no_error : response_code::no_such_name, name.domain, records.answers(),

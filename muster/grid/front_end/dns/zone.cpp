@@ -47,10 +47,18 @@ zone_name interpret(std::string_view name, const config::service_settings& setti
   if (domain.empty()) return {};
   if (rest.empty()) return {apex, domain};
   take_suffix(rest, settings.datacenter);
-  if (rest.empty() || rest == "service" || rest == "addr" || rest == "node") return {branch, domain};
-  if (take_suffix(rest, "node")) return {node, domain, std::string{rest}};
-  if (take_suffix(rest, "service") || rest.starts_with('_')) return {service, domain, std::string{rest}};
-  const auto parsed = take_suffix(rest, "addr") ? read_hexadecimal(rest) : std::nullopt;
+  std::string port;
+  if (take_suffix(rest, "port")) {
+    port = rest.substr(rest.rfind('.') + 1);
+    take_suffix(rest, port);
+  }
+  if (rest.empty() || rest == "service" || rest == "near" || rest == "addr" || rest == "node") return {branch, domain};
+  if (port.empty() && take_suffix(rest, "node")) return {node, domain, std::string{rest}};
+  const bool wants_nearest = take_suffix(rest, "near");
+  if (wants_nearest || take_suffix(rest, "service") || rest.starts_with('_')) {
+    return {service, domain, std::string{rest}, /*address=*/{}, port, wants_nearest};
+  }
+  const auto parsed = port.empty() && take_suffix(rest, "addr") ? read_hexadecimal(rest) : std::nullopt;
   return {.meaning = parsed ? address : missing, .domain = domain, .address = parsed.value_or(config::ip_address{})};
 }
 

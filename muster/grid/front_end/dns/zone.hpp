@@ -24,8 +24,10 @@ struct zone_name {
   };
   kind meaning{kind::foreign};
   std::string domain{};
-  std::string prefix{};  ///< what stands before `.service` or `.node`
+  std::string prefix{};  ///< what stands before `.service`, `.near` or `.node`
   config::ip_address address{};
+  std::string port{};  ///< the name of one, or empty for the default port
+  bool wants_nearest{false};
 };
 
 /// `name` has no last dot.

@@ -302,15 +302,15 @@ class server_host::parts {
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return fail(prepared.error());
 
-    const bool needs_port = descriptor::read_program_traits(descriptor::properties_of(plan)).has_chosen_port;
-    const auto port = needs_port ? starts_.choose_port(server) : result<std::uint16_t>{};
-    if (!port) return fail(port.error());
-    starts_.store(server, {*port, size_of_error_output(plan)});
+    auto start = starts_.choose_ports(server, descriptor::read_program_traits(descriptor::properties_of(plan)));
+    if (!start) return fail(start.error());
+    start->error_offset = size_of_error_output(plan);
+    starts_.store(server, *start);
+    const auto filled_in = with_named_ports(start->port != 0 ? with_port(plan, start->port) : plan, start->more_ports);
 
     const auto mark = mark_for(node_.servers, server);
     const auto protection = processes_.reaper().protect_new_child();
-    const auto child =
-        launcher_.launch(needs_port ? with_port(plan, *port) : plan, *user, files_.configuration_path(server), mark);
+    const auto child = launcher_.launch(filled_in, *user, files_.configuration_path(server), mark);
     if (!child) return fail(child.error());
     auto outcome = process::open(child->pid).and_then([&](process running) {
       const process_family::description described{mark, failure_hint(plan, *child), plan.deactivation_timeout_s,

@@ -47,10 +47,13 @@ result<void> start_records::load() {
   const auto servers = record_dir_.names();
   if (!servers) return fail(servers.error());
   for (const auto& server : *servers) {
-    const auto text = record_dir_.read(server, /*bytes_max=*/64);
+    const auto text = record_dir_.read(server, /*bytes_max=*/2048);
     if (!text) return fail(text.error());
     grid_node::start_facts facts;
-    if (std::istringstream{*text} >> facts.port >> facts.error_offset) by_server_[server] = facts;
+    std::istringstream line{text->substr(0, text->find('\n'))};
+    if (!(line >> facts.port >> facts.error_offset)) continue;
+    for (std::string name; line >> name;) line >> facts.more_ports[name];
+    by_server_[server] = facts;
   }
   return {};
 }
@@ -61,17 +64,33 @@ grid_node::start_facts start_records::last_of(const std::string& server) const {
   return found != by_server_.end() ? found->second : grid_node::start_facts{};
 }
 
-result<std::uint16_t> start_records::choose_port(const std::string& server) {
+result<grid_node::start_facts> start_records::choose_ports(const std::string& server,
+                                                           const descriptor::program_traits& wanted) {
   const std::lock_guard lock{mutex_};
-  auto& own = by_server_[server].port;
-  if (own != 0 && is_free_port(own)) return own;
+  auto& own = by_server_[server];
+  if (!wanted.has_chosen_port) own.port = 0;
+  std::erase_if(own.more_ports, [&](const auto& named) { return !wanted.more_ports.contains(named.first); });
+  auto outcome = wanted.has_chosen_port ? renew(server, own.port) : result<void>{};
+  for (const auto& name : wanted.more_ports) {
+    if (outcome) outcome = renew(server, own.more_ports[name]);
+  }
+  return outcome.map([&] { return own; });
+}
+
+result<void> start_records::renew(const std::string& server, std::uint16_t& own) {
+  if (own != 0 && is_free_port(own)) return {};
   std::set<std::uint16_t> taken;
-  for (const auto& [id, facts] : by_server_) taken.insert(facts.port);
+  for (const auto& [id, facts] : by_server_) {
+    taken.insert(facts.port);
+    for (const auto& [name, number] : facts.more_ports) taken.insert(number);
+  }
   // The path is part of the hash, so that two nodes on one machine begin at different ports.
   const auto start = std::hash<std::string>{}(record_dir_.path_of(server)) % chosen_ports;
   for (std::size_t step = 0; step < chosen_ports; ++step) {
     const auto port = static_cast<std::uint16_t>(first_chosen_port + (start + step) % chosen_ports);
-    if (!taken.contains(port) && is_free_port(port)) return own = port;
+    if (taken.contains(port) || !is_free_port(port)) continue;
+    own = port;
+    return {};
   }
   return fail(errc::unavailable, "no port from {} to {} is free", first_chosen_port,
               first_chosen_port + chosen_ports - 1);
@@ -84,7 +103,9 @@ void start_records::store(const std::string& server, const grid_node::start_fact
     by_server_.erase(server);
     return;
   }
-  const auto text = fmt::format("{} {}\n", facts.port, facts.error_offset);
+  auto text = fmt::format("{} {}", facts.port, facts.error_offset);
+  for (const auto& [name, number] : facts.more_ports) text += fmt::format(" {} {}", name, number);
+  text += '\n';
   const auto record = record_dir_.open_file(server, O_WRONLY | O_CREAT);
   // The line break ends the record, so the rest of a longer one may stay. That way a full disk loses nothing.
   if (record) std::ignore = ::write(record.get(), text.data(), text.size());

@@ -5,6 +5,7 @@
 #include <mutex>
 #include <string>
 
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/host.hpp"
 #include "muster/grid/node/processes/directory.hpp"
 
@@ -13,8 +14,9 @@ namespace muster::os {
 /// Whether a program of this machine listens on the TCP port at a loopback address.
 [[nodiscard]] bool is_taken_on_loopback(std::uint16_t port);
 
-/// Keeps the `start_facts` of each server's last start in a file `<port> <error offset>`, and chooses ports. Failures
-/// to write are ignored: the server then gets another port after the node's next start. Any thread may call it.
+/// Keeps the `start_facts` of each server's last start in a file `<port> <error offset> [<name> <port>]...`, and
+/// chooses ports. Failures to write are ignored: the server then gets other ports after the node's next start. Any
+/// thread may call it.
 class start_records {
  public:
   explicit start_records(const directory& record_dir) : record_dir_{record_dir} {}
@@ -22,13 +24,17 @@ class start_records {
   /// Reads all records. Call it first.
   [[nodiscard]] result<void> load();
   [[nodiscard]] grid_node::start_facts last_of(const std::string& server) const;
-  /// Returns the server's last port if that is free. Otherwise it takes a free one that no other server has had last.
-  /// Fails with `unavailable`.
-  [[nodiscard]] result<std::uint16_t> choose_port(const std::string& server);
+  /// Each port is the server's last one if that is free, and otherwise a free one that no server has had last. Fails
+  /// with `unavailable`.
+  [[nodiscard]] result<grid_node::start_facts> choose_ports(const std::string& server,
+                                                            const descriptor::program_traits& wanted);
   /// Default values delete the record.
   void store(const std::string& server, const grid_node::start_facts& facts);
 
  private:
+  /// `own` is in `by_server_`. Call it under the lock.
+  [[nodiscard]] result<void> renew(const std::string& server, std::uint16_t& own);
+
   const directory& record_dir_;
   mutable std::mutex mutex_;
   std::map<std::string, grid_node::start_facts> by_server_;

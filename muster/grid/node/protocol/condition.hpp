@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "muster/base/instant.hpp"
+#include "muster/base/named_ports.hpp"
 
 /// What operators need to know about a node and its servers, beyond their state. The order of the members defines the
 /// wire format. Times are those of the node's wall clock, and only shown to people.
@@ -60,6 +61,7 @@ struct node_condition {
 /// The port that the node has chosen for the server's last process; 0 if there is none.
 struct chosen_port {
   std::uint16_t number{0};
+  named_ports named{};  ///< they are sent with `report::has_ends`
 
   friend bool operator==(const chosen_port&, const chosen_port&) = default;
 };

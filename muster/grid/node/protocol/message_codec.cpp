@@ -65,6 +65,7 @@ class message_writer : public record_writer<message_writer> {
     if (!message.has_ends) return;
     put(message.has_ends);
     for (const auto& server : message.servers) put<unplanned_ends>(server.ends);
+    for (const auto& server : message.servers) put(server.port.named);
   }
 };
 
@@ -143,6 +144,7 @@ class message_reader : public record_reader<message_reader> {
     get(message.has_ends);
     require(message.has_ends);
     for (auto& server : message.servers) get<unplanned_ends>(server.ends);
+    for (auto& server : message.servers) get(server.port.named);
   }
 };
 

@@ -171,12 +171,13 @@ TEST(wire, version_8_has_the_names_of_kept_servers) {
   EXPECT_EQ(decode_known_grid(encode_known_grid(stored)), stored);
 }
 
-TEST(wire, version_8_has_usage_and_unplanned_ends) {
+TEST(wire, version_8_has_usage_unplanned_ends_and_named_ports) {
   EXPECT_EQ(encode(usage_report{{{"s", {2, 3, 4}}}}), tests::golden("nodes-8")["usage_report"]);
   report sent{{{.id = "s", .ends = {2, 3, "c"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
   auto expected = encode(sent);
-  for (const int byte : {1, 2, 3, 1, int{'c'}}) expected.push_back(static_cast<std::uint8_t>(byte));
+  for (const int byte : {1, 2, 3, 1, int{'c'}, 1, 1, int{'p'}, 80}) expected.push_back(static_cast<std::uint8_t>(byte));
   sent.has_ends = true;
+  sent.servers.front().port.named = {{"p", 80}};
   EXPECT_EQ(encode(sent), expected);
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
 }

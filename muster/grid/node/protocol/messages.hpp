@@ -50,6 +50,7 @@ inline constexpr std::uint32_t version_with_standing = 8;
 /// From this version on, reports carry `unplanned_ends`, and a node sends its `usage_report`.
 inline constexpr std::uint32_t version_with_usage = 8;
 inline constexpr std::uint32_t version_with_start_checks = 8;
+inline constexpr std::uint32_t version_with_named_ports = 8;
 
 /// A node finds a replica of its grid within this time after that has begun to serve. So a starting replica awaits its
 /// nodes for as long, before it answers for them or is promoted.

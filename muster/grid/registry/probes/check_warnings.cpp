@@ -33,17 +33,20 @@ void find_failing_redirect(check_runner& runner, const descriptor::health_check&
 void find_check_warning(check_runner& runner, const descriptor::health_check& passed, const listing& listed,
                         const warning_done& done) {
   const auto address = config::parse_ip_address(listed.address);
-  if (!address || address->is_loopback() || !own_machine()->has(*address)) {
+  if (!address || !(address->is_loopback() || own_machine()->has(*address))) {
     return find_failing_redirect(runner, passed, done);
   }
   const descriptor::health_check as_caller{.protocol = descriptor::check_protocol::tcp,
                                            .host = listed.address,
-                                           .port = passed.port,
+                                           .port = listed.port,
                                            .timeout = passed.timeout};
-  runner.run(as_caller, [&runner, passed, listed, done](const result<void>& connected) {
+  const char* const symptom = listed.port == passed.port && !address->is_loopback()
+                                  ? "listens only on loopback, so other machines cannot call it"
+                                  : "refuses callers there";
+  runner.run(as_caller, [&runner, passed, listed, symptom, done](const result<void>& connected) {
     if (connected || connected.error().code == errc::limit_exceeded) return find_failing_redirect(runner, passed, done);
-    const auto text = fmt::format("it is listed at {}, but listens only on loopback, so other machines cannot call it",
-                                  catalog::authority_of(listed.address, passed.port));
+    const auto text =
+        fmt::format("it is listed at {}, but {}", catalog::authority_of(listed.address, listed.port), symptom);
     listed.is_binding ? done(fail(errc::unavailable, "{}", text)) : done(text);
   });
 }

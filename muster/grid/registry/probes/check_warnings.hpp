@@ -10,6 +10,7 @@ namespace muster::probes {
 struct listing {
   std::string address{};   ///< may be empty
   bool is_binding{false};  ///< not to listen there is a failure, and not only a warning
+  std::uint16_t port{0};
 };
 
 using warning_done = std::function<void(const result<std::string>&)>;

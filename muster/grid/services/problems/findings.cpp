@@ -9,6 +9,7 @@
 #include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
+#include "muster/grid/deployment/server_features.hpp"
 #include "muster/grid/services/edits.hpp"
 
 namespace muster::problems {
@@ -161,12 +162,15 @@ std::optional<finding> examine_address(const catalog::host& host) {
 std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
                                             const deployment::grid_state& grid) {
   const auto* node = grid.nodes.find(name);
-  if (node == nullptr || node->protocol_version >= node_protocol::version_with_environment_files) return std::nullopt;
+  if (node == nullptr || node->protocol_version >= deployment::server_features.back().protocol_version) {
+    return std::nullopt;
+  }
   for (const auto& server : stored.servers()) {
-    if (server.entry.node != name || !descriptor::has_environment_file(server.entry)) continue;
-    return finding{kind::installation_failed,
-                   fmt::format("node '{}' is too old for the file of variables of server '{}'; upgrade it", name,
-                               server.entry.id)};
+    if (server.entry.node != name) continue;
+    const auto* missing = deployment::missing_feature(server.entry, node->protocol_version);
+    if (missing == nullptr) continue;
+    return finding{kind::installation_failed, fmt::format("node '{}' is too old for the {} of server '{}'; upgrade it",
+                                                          name, missing->name, server.entry.id)};
   }
   return std::nullopt;
 }

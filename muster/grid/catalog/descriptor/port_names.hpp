@@ -1,0 +1,28 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "muster/base/named_ports.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::descriptor {
+
+/// Lists, with commas, the names for which a server's node chooses further ports.
+inline constexpr const char* port_names_property = "Muster.Service.Ports";
+/// The name under which such a server lists its `Muster.Service.Port`.
+inline constexpr const char* default_port_name = "default";
+
+using port_names = std::set<std::string>;
+
+[[nodiscard]] port_names split_port_names(std::string_view list);
+[[nodiscard]] result<void> check_port_names(const port_names& names);
+/// The names in the text's placeholders `{port.NAME}`.
+[[nodiscard]] port_names port_names_in(std::string_view text);
+/// Replaces those placeholders. Like `with_port`, it leaves one that follows a `$`.
+[[nodiscard]] std::string with_named_ports(std::string text, const named_ports& ports);
+/// `PORT_ADMIN_API` for `admin-api`.
+[[nodiscard]] std::string port_variable(std::string_view name);
+
+}  // namespace muster::descriptor

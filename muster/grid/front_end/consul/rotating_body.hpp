@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace muster::consul {
+
+/// The text of an answer. Callers take the first item of a list that is sorted by distance, so the equally near ones
+/// take turns in that place.
+class rotating_body {
+ public:
+  rotating_body() = default;
+  /// See `written::nearest_ends`. `seed` chooses the item that comes first at first.
+  rotating_body(std::string text, std::vector<std::size_t> nearest_ends, std::size_t seed);
+
+  [[nodiscard]] std::shared_ptr<const std::string> next();
+  /// When all turns have been taken.
+  [[nodiscard]] std::size_t size_bytes() const noexcept { return text_ ? text_->size() * (1 + turns_.size()) : 0; }
+
+ private:
+  std::shared_ptr<const std::string> text_;
+  std::vector<std::size_t> ends_;
+  std::size_t seed_{0};
+  std::vector<std::shared_ptr<const std::string>> turns_;  ///< each is written when it first comes
+  std::size_t turn_{0};
+};
+
+}  // namespace muster::consul

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "muster/base/ascii.hpp"
+#include "muster/grid/daemon/settings/machine_position.hpp"
+#include "muster/grid/services/view.hpp"
+
+namespace muster::services {
+
+enum class distance : std::uint8_t { same_machine, same_zone, elsewhere };
+
+/// What has no host is known only by its address.
+[[nodiscard]] inline distance distance_between(const config::machine_position& from, const catalog::host* host,
+                                               std::string_view address) {
+  if (host == nullptr) return address == from.address ? distance::same_machine : distance::elsewhere;
+  if (in_lower_case(host->name) == in_lower_case(from.name)) return distance::same_machine;
+  return !from.zone.empty() && config::zone_in(host->meta) == from.zone ? distance::same_zone : distance::elsewhere;
+}
+
+[[nodiscard]] inline distance distance_between(const config::machine_position& from, const instance& to) {
+  return distance_between(from, to.host.get(), to.address());
+}
+
+}  // namespace muster::services
