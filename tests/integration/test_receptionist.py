@@ -410,7 +410,7 @@ class StartTest(unittest.TestCase):
                  "cluster.receptionist.max-subscribers-total is '0'; expected a number from 1"),
                 (("--name", "A", "--listen", "tcp -h"), "-h"),
                 (("--name", "A", "--seed", "nonsense"),
-                 "the seed 'nonsense' is not a valid address: nonsense is not a transport; use tcp, ssl, ws or wss"),
+                 "the seed 'nonsense' has no port; write it as nonsense:PORT"),
                 (("--name", "A", "--seed", "udp -h 127.0.0.1 -p 1"),
                  "udp cannot be used here; use tcp, ssl, ws or wss"),
                 (("--name", "A", "--Muster.Log.Level=loud"), "Muster.Log.Level")):

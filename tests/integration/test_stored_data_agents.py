@@ -17,7 +17,7 @@ from support.ice_client import communicator, locator_of
 from support.nodes import BINARIES
 from support.privileges import needs_namespaces
 from support.run_test import RunTest, ask
-from support.services import Agent, Web, wait_equal
+from support.services import Agent, Web, wait_equal, without_indexes
 from support.stored import RELEASES, has_checksums, make_original, put_record, restore_folder
 from test_local_locator import ask as ask_ice_server
 from test_local_locator import kill_with_servers, printed_locator
@@ -187,7 +187,7 @@ class Release040Test(Release030Test):
         self.start_alone(self.agent).wait_health(WEB_HEALTH)
         _, headers, text = self.agent.request("GET", "/v1/health/service/web")
         self.assertIn("X-Muster-Stale", headers)
-        self.assertEqual(json.loads(text), self.last_answers["web"])
+        self.assertEqual(json.loads(text, object_hook=without_indexes), self.last_answers["web"])
         _, token = (self.stored / "agent-secrets.txt").read_text("ascii").split()
         Agent(self.agent.http_port, headers={"X-Forwarded-For": "10.1.2.3", "X-Consul-Token": token}).register(
             "w", Address="127.0.0.1")

@@ -31,8 +31,17 @@ TEST(the_record_of_a_rollout, has_its_golden_bytes) {
                                   "g"}),
             expected);
   EXPECT_EQ(encode(*decode_rollout_record(expected).value()), expected);
-  for (std::size_t size = 0; size < expected.size(); ++size)
+  for (std::size_t size = 0; size < expected.size(); ++size) {
     EXPECT_FALSE(decode_rollout_record(byte_view{expected}.first(size)));
+  }
+}
+
+TEST(the_change_that_records_a_rollout, has_its_golden_bytes) {
+  const auto record = tests::golden("rollouts-1").at("record");
+  auto expected = tests::golden("rollouts-1").at("record_rollout");
+  expected.insert(expected.end(), record.begin(), record.end());
+  EXPECT_EQ(encode(change{record_rollout{decode_rollout_record(record).value()}}), expected);
+  EXPECT_EQ(encode(decode(expected).value()), expected);
 }
 
 TEST(the_log_of_rollouts, drops_the_oldest_ended_one_and_never_a_running_one) {
