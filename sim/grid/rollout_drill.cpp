@@ -111,7 +111,7 @@ bool rollout_drill::is_settled(const machine* master) const {
   const auto is_new = [&](const auto& process) {
     return process.second == releases_.back() && !replaced_.contains(process.first);
   };
-  return state->problems.size() == 0 && state->nodes.nodes.size() == agent_count &&
+  return state->problems.empty() && state->nodes.nodes.size() == agent_count &&
          state->replicas->replicas.size() == server_count &&
          std::ranges::all_of(grid_.servers(), &machine::has_daemon) && running.size() == copies_.size() &&
          std::ranges::all_of(running, is_new);

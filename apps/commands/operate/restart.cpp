@@ -141,7 +141,7 @@ std::optional<result<void>> restart_by_master(const command_line& line, const ap
   parameters.insert(parameters.end(), line.parameters.begin(), line.parameters.end());
   parameters.emplace_back("rollout", id);
   rollout_follower follower{line.properties, {line.program, application, id, /*is_restart=*/true}};
-  const auto outcome = follower.await([&] {
+  auto outcome = follower.await([&] {
     auto pending = std::async(std::launch::async, [&] {
       return registry.call("POST", {"rollouts", "restart"}, parameters);
     });
