@@ -151,7 +151,7 @@ class CompilerMessages(unittest.TestCase):
             "cmake_minimum_required(VERSION 3.25)\nproject(shop LANGUAGES CXX)\ninclude(FetchContent)\n"
             f"FetchContent_Declare(muster SOURCE_DIR {SOURCE})\nFetchContent_MakeAvailable(muster)\n")
         # In a mount namespace of its own, the machine has none of the three libraries.
-        hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/include/tl", "/usr/lib/*/cmake")
+        hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/include/tl", "/usr/lib/*/cmake", "/usr/share/cmake")
         mounts = "".join(f"mount -t tmpfs none {path} && " for pattern in hidden for path in glob.glob(pattern))
         script = mounts + "env -u Boost_ROOT -u CPLUS_INCLUDE_PATH cmake -S . -B build -G Ninja"
         run = subprocess.run([*ONE_USER, "--mount", "sh", "-c", script], cwd=folder,
