@@ -12,6 +12,7 @@ from support.program import Program
 from support.proxies import fetch
 
 # As the manual says, it blocks only in run_blocking and on a thread of its own. It also answers with errors.
+# Its two sleeps are the load itself: the pace of the caller, and work that is slower than cluster.slow-turn.
 SHOP = """#include <muster/muster.hpp>
 #include <thread>
 #include <unistd.h>
