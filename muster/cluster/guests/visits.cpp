@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "muster/base/control_characters.hpp"
 #include "muster/base/format.hpp"
 #include "muster/cluster/guests/refusals.hpp"
