@@ -16,7 +16,7 @@ constexpr const char* agent_description =
 constexpr const char* agent_examples = R"(# To try it:
 {program} --dev
 
-# On several machines, with certificates from `muster tls`. The first server
+# On several machines, with certificates from `muster tls`. The first agent
 # founds the grid, the second joins it, and so does every other machine:
 {program} --server --bind 10.0.0.1 --tls /etc/muster/tls
 {program} --server --join 10.0.0.1 --tls /etc/muster/tls
@@ -27,12 +27,13 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
   verb.add_flag("--server", to.is_server,
                 "Also run a replica. Without --join, it founds a grid if it has none. Later it starts in the role that "
                 "it had last.");
-  verb.add_value("--join", "HOST,...", to.join,
-                 "The --bind addresses of servers, each with `:PORT` if that is not 4061. One that runs is enough: the "
-                 "agent learns the others from it, and remembers them.")
+  verb.add_value(
+          "--join", "HOST,...", to.join,
+          "The --bind addresses of replicas, each with `:PORT` if that is not 4061. One that runs is enough: the "
+          "agent learns the others from it, and remembers them.")
       ->delimiter(',');
   verb.add_value("--etcd", "URL,...", to.etcd,
-                 "With --server: etcd decides which server is the master, so another takes over by itself.")
+                 "With --server: etcd decides which replica is the master, so another takes over by itself.")
       ->delimiter(',');
   verb.add_value("--name", "NAME", to.name,
                  "This machine's name as a node, and as a replica. Default: its certificate's, or its host name.");
@@ -41,7 +42,7 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
                  "127.0.0.1.");
   verb.add_value("--client", "ADDRESS", to.client, "Where HTTP and DNS listen. Default: 127.0.0.1.");
   verb.add_value("--data", "DIR", to.data,
-                 "Where the agent keeps node/ and output/, and on a server registry/ and `admin-token`. Default: "
+                 "Where the agent keeps node/ and output/, and with --server registry/ and `admin-token`. Default: "
                  "~/.local/state/muster-agent, or /var/lib/muster-agent for root.");
   verb.add_value("--tls", "DIR", to.tls, "This machine's folder from `muster tls certificate`.");
   verb.add_flag("--insecure", to.is_insecure,
@@ -104,7 +105,7 @@ void declare_agent(verb_parser& verb, agent_command_line& line) {
       .examples = agent_examples,
       .exit_status = daemon_exit_status};
   add_agent_options(verb, line.options);
-  add_daemon_options(verb, line, /*registry_heading=*/"To recover a server");
+  add_daemon_options(verb, line, /*registry_heading=*/"To recover a replica");
 }
 
 result<agent_command_line> parse_agent_command_line(std::string_view program, std::span<const std::string> arguments) {

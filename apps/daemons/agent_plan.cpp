@@ -203,6 +203,17 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
   if (!options.tls.empty()) out["IceSSL.TrustOnly.Server.IceGrid.Registry.Server"] = "OU=server;OU=agent";
 }
 
+std::string headline_of(const config::node_settings& settings, const first_contact& contact) {
+  const bool is_alone = settings.registry && contact.replicas.size() == 1 && contact.replicas.contains(settings.name);
+  if (!contact.replicas.empty() && (!is_alone || contact.failures.empty())) {
+    return fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server agent" : "");
+  }
+  auto out = fmt::format("Muster agent '{}' {} yet, and keeps trying.\n", settings.name,
+                         is_alone ? "reaches no other server agent" : "has not joined its grid");
+  for (const auto& [endpoint, failure] : contact.failures) out += fmt::format("  {}: {}\n", endpoint, failure);
+  return out + "  See docs/guide/troubleshooting.md#an-agent-does-not-join.\n\n";
+}
+
 }  // namespace
 
 result<agent_plan> plan_agent(const config::agent_command_line& line) {
@@ -302,14 +313,13 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   return out;
 }
 
-std::string greeting_of(const agent_plan& plan, const config::node_settings& settings,
-                        const std::string& local_locator) {
+std::string greeting_of(const agent_plan& plan, const config::node_settings& settings, const first_contact& contact) {
   const auto& agent = *settings.agent;
   const auto& dns = agent.services.dns;
   const auto listens_everywhere = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
   const auto reachable = [&](const std::string& host) { return listens_everywhere(host) ? "127.0.0.1" : host; };
   const auto url = local_url_of(agent);
-  std::string out = fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server" : "");
+  std::string out = headline_of(settings, contact);
   const auto add = [&](std::string_view label, const std::string& text) {
     out += fmt::format("  {:<9}{}\n", label, text);
   };
@@ -317,7 +327,7 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   add("Console", url + "/ui/");
   if (!dns.host.empty()) add("DNS", catalog::authority_of(dns.host, dns.port));
   add("Locator", settings.locator.default_locator);
-  if (!local_locator.empty()) add("Ice here", "Ice.Default.Locator=" + local_locator);
+  if (!contact.local_locator.empty()) add("Ice here", "Ice.Default.Locator=" + contact.local_locator);
   add("Data", plan.options.data + (plan.options.is_dev ? ", until the agent stops" : ""));
   if (settings.registry && plan.options.join.empty()) add("Token", settings.registry->access.first_token_file);
   if (plan.trusts_network()) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apps/daemons/agent_command_line.hpp"
+#include "apps/daemons/first_contact.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/settings/node_settings.hpp"
 
@@ -47,8 +48,8 @@ struct agent_plan {
 /// The properties that the plan stands for. Some follow from those that the user has `given`.
 [[nodiscard]] config::property_map properties_of(const agent_plan& plan, const config::property_map& given);
 
-/// Says where the agent listens, whom it trusts, and what to try next.
+/// Says whether the agent has joined, where it listens, whom it trusts, and what to try next.
 [[nodiscard]] std::string greeting_of(const agent_plan& plan, const config::node_settings& settings,
-                                      const std::string& local_locator);
+                                      const first_contact& contact);
 
 }  // namespace muster::apps

@@ -236,6 +236,14 @@ std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std:
   return out;
 }
 
+first_contact node_driver::contact() {
+  first_contact out;
+  for (const auto grid = view(); const auto& replica : grid->replicas) out.replicas.insert(replica.address.name);
+  if (search_) out.failures = search_->failures();
+  if (local_locator_ != nullptr) out.local_locator = local_locator_->proxy();
+  return out;
+}
+
 void node_driver::send_for_agent(node_protocol::link_id link, const bytes& content) {
   strand_.post(
       [this, message = grid_node::outgoing{link, node_protocol::agent_data{content}}] { links_->send(message); });
@@ -270,7 +278,8 @@ void node_driver::perform(const grid_node::check_port& call, const call_answer& 
     if (!outcome || !call.wants_warning) return finish(outcome.map([] { return std::string{}; }));
     auto address = call.listed_address.value_or("");
     if (call.listed_address && address.empty() && settings_.agent) address = settings_.agent->address;
-    probes::find_check_warning(checks_, call.check, {address, call.must_listen_there, call.listed_port}, finish);
+    const probes::listing listed{address, call.must_listen_there, call.listed_ports.number, call.listed_ports.named};
+    probes::find_check_warning(checks_, call.check, listed, finish);
   });
 }
 

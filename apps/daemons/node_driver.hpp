@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/daemons/daemon.hpp"
+#include "apps/daemons/first_contact.hpp"
 #include "apps/daemons/inspector.hpp"
 #include "muster/grid/daemon/revocation_gate.hpp"
 #include "muster/grid/daemon/settings/node_settings.hpp"
@@ -53,6 +54,8 @@ class node_driver {
   [[nodiscard]] const trust::revocations& stored_revocations() const { return found_.revoked; }
   /// The machine's picture of its grid. Never null. Any thread may call it.
   [[nodiscard]] std::shared_ptr<const grid_node::grid_view> view() const { return view_.load(); }
+  /// Call it on the thread that calls `start`.
+  [[nodiscard]] first_contact contact();
   [[nodiscard]] uuid database() const { return view()->database; }
   /// After `open`.
   [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }

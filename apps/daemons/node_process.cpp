@@ -289,7 +289,7 @@ void node_process::print_ready_lines() {
 void node_process::greet() {
   if (lifetime_.ends_within(/*timeout=*/{})) return;
   if (!greeting_) return;
-  std::fputs(std::exchange(greeting_, nullptr)(locator_ ? locator_->proxy() : "").c_str(), stdout);
+  std::fputs(std::exchange(greeting_, nullptr)(driver_.contact()).c_str(), stdout);
   std::fflush(stdout);
 }
 

@@ -23,8 +23,7 @@ class node_process final : public daemon_process {
   ~node_process() override;
 
   /// This text is printed once the daemon serves, or has waited some seconds for a replica.
-  /// Its argument is the proxy of the local locator, or empty.
-  void set_greeting(std::function<std::string(const std::string&)> write) { greeting_ = std::move(write); }
+  void set_greeting(std::function<std::string(const first_contact&)> write) { greeting_ = std::move(write); }
   /// Call it before `open`; see `machine_watch`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
   [[nodiscard]] result<void> check() override;
@@ -66,7 +65,7 @@ class node_process final : public daemon_process {
   std::function<void()> on_ready_;
   std::function<void()> on_address_lost_;
   bool has_printed_ready_{false};
-  std::function<std::string(const std::string&)> greeting_;
+  std::function<std::string(const first_contact&)> greeting_;
   os::passed_sockets inherited_;
 
   lifetime::milestone registry_ready_;

@@ -52,6 +52,15 @@ class NamedPortsTest(RunTest):
         self.grid.add_agent("b", "--run-programs", "--Muster.Agent.Address=127.0.0.2", self.agent).start()
         self.assertRegex(self.muster("run", "web", "--on", "b", "--", "./web", "{port}"), "127.0.0.2.*refuses callers")
 
+    def test_a_named_port_that_listens_only_on_loopback_gets_a_warning(self):
+        self.grid.add_agent("b", "--run-programs", "--Muster.Agent.Address=127.0.0.2", self.agent).start()
+        program = ("import signal, socket; held = [socket.create_server(address) for address in "
+                   "(('127.0.0.2', {port}), ('127.0.0.1', {port.http}))]; signal.pause()")
+        text = self.muster("run", "web", "--on", "b", "--check", "{port.http}", "--env", "A={port.closed}", "--",
+                           "/usr/bin/python3", "-c", program)
+        self.muster("app", "remove", "web")
+        self.assertRegex(text, r"its port 'http' is listed at 127.0.0.2:\d+, but listens only on loopback")
+
     def test_a_registration_takes_ports_over_http_and_from_a_file(self):
         self.client.put("service/register", GUIDE["json"])
         (self.definitions / "till.hcl").write_text("""service { name = "till"
@@ -72,7 +81,7 @@ class NamedPortsTest(RunTest):
         good = {"Name": "a", "Port": 80, "Default": True}
         for ports, words in (([good | {"Default": False}], "exactly one"), ([good, good], "unique"), (7, "a list"),
                              ([good | {"Name": "a.b"}], "letters"), ([good | {"Port": 0}], "from 1"),
-                             ([good | {"Port": 81}], "left out")):
+                             ([good | {"Port": 81}], "left out"), ([good, {"Name": "A", "Port": 81}], "lower case")):
             self.assertIn(words, self.client.register("web", Ports=ports, status=400))
 
     def test_a_watcher_that_compares_modify_index_sees_each_change(self):

@@ -148,6 +148,12 @@ class EachDirectionSince050(EachDirection):
         self.command_of(self.plain_program, "app", "rollback", "web", "--delay", "0s")
         self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [["red"]])
 
+    def test_a_program_with_named_ports_is_placed_on_the_new_machines_if_the_master_is_new(self):
+        is_new = self.server_program == MUSTER
+        self.command_of(MUSTER, "run", "web", "--copies", "2", "--", "./web", "{port}", "{port.a}",
+                        status=int(not is_new))
+        self.assertEqual([server["node"] for server in self.server.api().get("/servers")], ["a", "a"] if is_new else [])
+
     def test_named_ports_reach_no_old_machine_and_an_old_agent_lists_the_default_port(self):
         text = self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web", "{port.http}", status=1)
         self.assertRegex(text, "too old for a named port|Ports: no such property")

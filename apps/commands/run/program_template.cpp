@@ -71,7 +71,8 @@ result<std::string> check_of(const config::deploy_program& wanted) {
   auto sample = descriptor::with_port(check, 1);
   for (const auto& name : descriptor::port_names_in(check)) sample = descriptor::with_named_ports(sample, {{name, 1}});
   if (check != "ice" && descriptor::parse_check_target(sample)) return check;
-  return fail(errc::invalid_argument, "--check: expected a path such as /health, tcp, none, or a URL with {{port}}");
+  return fail(errc::invalid_argument,
+              "--check: expected a path such as /health, tcp, none, or a URL with {{port}} or {{port.NAME}}");
 }
 
 descriptor::port_names port_names_of(const config::deploy_program& wanted) {
@@ -127,6 +128,11 @@ result<void> resolve_program(config::deploy_program& wanted) {
 bool program_template::has_fixed_port() const {
   return std::ranges::any_of(
       properties, [](const auto& entry) { return entry.first == "Muster.Service.Port" && entry.second != "auto"; });
+}
+
+bool program_template::has_named_ports() const {
+  return std::ranges::any_of(properties,
+                             [](const auto& entry) { return entry.first == descriptor::port_names_property; });
 }
 
 bool program_template::has_environment_file() const {

@@ -22,6 +22,7 @@ struct program_template {
   /// Then each node takes only one copy.
   [[nodiscard]] bool has_fixed_port() const;
   [[nodiscard]] bool has_environment_file() const;
+  [[nodiscard]] bool has_named_ports() const;
 
   friend bool operator==(const program_template&, const program_template&) = default;
 };

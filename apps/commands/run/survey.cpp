@@ -57,14 +57,33 @@ bool takes_tags(const operate::api_client& grid) {
          });
 }
 
-/// A master of 0.5 refuses this too, but an older one would not.
-result<void> check_environment_file(const program_application& wanted, const std::vector<known_node>& nodes) {
-  if (!wanted.program.has_environment_file()) return {};
+/// Empty unless the node is known to be too old for the program.
+std::string age_obstacle(const known_node& node, const program_template& program) {
+  const auto predates = [&](std::string_view release) {
+    return !node.version.empty() && !registry::is_at_least(node.version, release);
+  };
+  if (program.has_environment_file() && predates(registry::release_with_environment_files)) {
+    return "is too old for --env-file";
+  }
+  if (program.has_named_ports() && predates(registry::release_with_named_ports)) return "is too old for a named port";
+  return {};
+}
+
+std::vector<known_node> with_age_obstacles(std::vector<known_node> nodes, const program_template& program) {
+  for (auto& node : nodes) {
+    if (node.obstacle.empty()) node.obstacle = age_obstacle(node, program);
+  }
+  return nodes;
+}
+
+/// Checks the copies that stay where they are. A master of 0.5 refuses this too, but an older one would not.
+result<void> check_node_ages(const program_application& wanted, const std::vector<known_node>& nodes) {
   for (const auto& node : nodes) {
-    if (node.version.empty() || registry::is_at_least(node.version, registry::release_with_environment_files)) continue;
-    if (std::ranges::count(wanted.copies, node.name, &placed_copies::value_type::second) == 0) continue;
-    return fail(errc::incompatible, "node '{}' is too old for --env-file; upgrade it, or leave it out with --on",
-                node.name);
+    const auto obstacle = age_obstacle(node, wanted.program);
+    if (obstacle.empty() || std::ranges::count(wanted.copies, node.name, &placed_copies::value_type::second) == 0) {
+      continue;
+    }
+    return fail(errc::incompatible, "node '{}' {}; upgrade it, or leave it out with --on", node.name, obstacle);
   }
   return {};
 }
@@ -105,7 +124,8 @@ result<program_application> plan_application(config::deploy_program command, con
   if (command.copies == 0 || drops_copies) {
     for (const auto& [number, node] : last_copies) out.former_nodes.push_back(node);
   }
-  auto placed = place_copies(command, out.program.has_fixed_port(), found.nodes, last_copies, found.serving);
+  const auto nodes = with_age_obstacles(found.nodes, out.program);
+  auto placed = place_copies(command, out.program.has_fixed_port(), nodes, last_copies, found.serving);
   if (!placed) return fail(placed.error());
   out.copies = *std::move(placed);
   const bool moves_copy = std::ranges::any_of(before.copies, [&](const auto& copy) {
@@ -114,7 +134,7 @@ result<program_application> plan_application(config::deploy_program command, con
   const bool replaces_copies = !before.copies.empty() && (is_update || moves_copy);
   // A rollout starts the servers that it adds, and only then withdraws and stops those that it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
-  return check_environment_file(out, found.nodes).map([&] { return out; });
+  return check_node_ages(out, found.nodes).map([&] { return out; });
 }
 
 result<copies_tally> count_copies(const operate::api_client& grid, const program_application& application) {

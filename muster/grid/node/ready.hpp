@@ -52,7 +52,7 @@ struct check_port {
   /// Set if the check's port is that of a service. An empty address stands for the machine's.
   std::optional<std::string> listed_address{};
   bool must_listen_there{false};  ///< otherwise that is only a warning
-  std::uint16_t listed_port{0};
+  node_protocol::chosen_port listed_ports{};
 };
 
 /// Reads the last lines of the server's error output.

@@ -144,7 +144,7 @@ void server_health::begin_check(process_run& run) {
   if (check_->protocol != descriptor::check_protocol::ice) {
     check_port call{*check_, /*wants_warning=*/!checks.has_passed};
     if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
-    call.listed_port = listed_.number;
+    call.listed_ports = listed_;
     // Otherwise an update that listens only on loopback would replace all copies that serve.
     call.must_listen_there = effects_.shared.reachable_listeners.contains(service_);
     checks.tickets.insert(effects_.call_remote(std::move(call)));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include "muster/base/ascii.hpp"
 #include "muster/base/named_ports.hpp"
@@ -110,12 +111,13 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
   const auto& list = in.take("Ports");
   if (is_blank(list) || !in.require(list.is_array(), "Ports", "a list")) return;
   named_ports ports;
+  std::set<std::string> labels;  // DNS ignores case
   std::vector<std::uint16_t> defaults;
   for (const auto& item : list.get_array()) {
     field_reader fields{item, "each of Ports", outcome};
     const auto name = fields.text("Name");
     fields.require(is_port_name(name), "a port's Name", "1 to 63 letters, digits, - or _");
-    fields.require(!ports.contains(name), "a port's Name", "unique");
+    fields.require(labels.insert(in_lower_case(name)).second, "a port's Name", "unique, also in lower case");
     fields.read("Port", ports[name]);
     fields.require(ports[name] != 0, "each Port of Ports", "a number from 1 to 65535");
     if (fields.flag("Default")) defaults.push_back(ports[name]);

@@ -14,6 +14,12 @@ namespace {
 constexpr int search_timeout_ms = 3000;
 constexpr std::size_t locators_max = 256;
 
+/// IceSSL passes on only OpenSSL's text. A signature fails if two authorities have the same name.
+bool is_about_authority(std::string_view reason) {
+  const auto mentions = [&](std::string_view words) { return reason.find(words) != reason.npos; };
+  return mentions("signed certificate") || mentions("issuer certificate") || mentions("certificate signature failure");
+}
+
 }  // namespace
 
 replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name,
@@ -142,6 +148,15 @@ void replica_search::finish_request(const std::string& endpoint, const std::stri
   log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));
 }
 
+std::map<std::string, std::string> replica_search::failures() {
+  std::map<std::string, std::string> out;
+  const std::lock_guard lock{mutex_};
+  for (const auto& [endpoint, entry] : locators_) {
+    if (!entry.logged_failure.empty()) out.emplace(endpoint, entry.logged_failure);
+  }
+  return out;
+}
+
 /// Returns an empty string if the failure is not worth a line in the log.
 std::string replica_search::describe_failure(const std::exception_ptr& failure) const {
   try {
@@ -153,6 +168,16 @@ std::string replica_search::describe_failure(const std::exception_ptr& failure) 
   } catch (const Ice::ObjectNotFoundException&) {
     return fmt::format("no 'muster registry' named '{}' answers there; this node cannot work with icegridregistry",
                        instance_name_);
+  } catch (const Ice::SecurityException& refusal) {
+    if (!is_about_authority(refusal.reason)) return to_text(failure);
+    return fmt::format("this machine's certificate is from another authority than the replica's ({})",
+                       to_text(failure));
+  } catch (const Ice::ConnectionLostException&) {
+    // Under TLS 1.3, a caller whose certificate is refused sees only that the connection ends.
+    if (!requires_tls_) return to_text(failure);
+    return fmt::format(
+        "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({})",
+        to_text(failure));
   } catch (...) {
     return to_text(failure);
   }

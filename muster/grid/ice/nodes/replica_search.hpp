@@ -35,6 +35,8 @@ class replica_search {
   void ask_all_locators() noexcept { asks_all_ = true; }
   /// `replica` is the text of its internal endpoints. Null if no locator has named that replica.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> locator_of(const std::string& replica);
+  /// Why the last request to each locator has failed, by its endpoint.
+  [[nodiscard]] std::map<std::string, std::string> failures();
 
  private:
   struct known_locator {

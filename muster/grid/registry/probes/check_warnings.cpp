@@ -8,6 +8,7 @@ namespace muster::probes {
 namespace {
 
 constexpr std::string_view elsewhere_text = "it is on another machine";
+constexpr std::string_view loopback_text = "listens only on loopback, so other machines cannot call it";
 
 void find_failing_redirect(check_runner& runner, const descriptor::health_check& passed, const warning_done& done) {
   using enum descriptor::check_protocol;
@@ -28,6 +29,28 @@ void find_failing_redirect(check_runner& runner, const descriptor::health_check&
   });
 }
 
+descriptor::health_check connection_to(const std::string& host, std::uint16_t port, duration timeout) {
+  return {.protocol = descriptor::check_protocol::tcp, .host = host, .port = port, .timeout = timeout};
+}
+
+/// A node that lacks file descriptors has learnt nothing about the server.
+bool is_refused(const result<void>& connected) { return !connected && connected.error().code != errc::limit_exceeded; }
+
+/// Tries one named port after the other. One that is closed on loopback too may simply open later.
+void find_loopback_port(check_runner& runner, const descriptor::health_check& passed, listing rest,
+                        const warning_done& done) {
+  if (rest.more_ports.empty()) return find_failing_redirect(runner, passed, done);
+  const auto port = rest.more_ports.extract(rest.more_ports.begin());
+  const auto as_caller = connection_to(rest.address, port.mapped(), passed.timeout);
+  const auto warning = fmt::format("its port '{}' is listed at {}, but {}", port.key(),
+                                   catalog::authority_of(rest.address, port.mapped()), loopback_text);
+  const auto go_on = [&runner, passed, rest, done] { find_loopback_port(runner, passed, rest, done); };
+  runner.run(connection_to("localhost", port.mapped(), passed.timeout), [=, &runner](const result<void>& on_loopback) {
+    if (!on_loopback) return go_on();
+    runner.run(as_caller, [=](const result<void>& connected) { is_refused(connected) ? done(warning) : go_on(); });
+  });
+}
+
 }  // namespace
 
 void find_check_warning(check_runner& runner, const descriptor::health_check& passed, const listing& listed,
@@ -36,15 +59,10 @@ void find_check_warning(check_runner& runner, const descriptor::health_check& pa
   if (!address || !(address->is_loopback() || own_machine()->has(*address))) {
     return find_failing_redirect(runner, passed, done);
   }
-  const descriptor::health_check as_caller{.protocol = descriptor::check_protocol::tcp,
-                                           .host = listed.address,
-                                           .port = listed.port,
-                                           .timeout = passed.timeout};
-  const char* const symptom = listed.port == passed.port && !address->is_loopback()
-                                  ? "listens only on loopback, so other machines cannot call it"
-                                  : "refuses callers there";
+  const auto as_caller = connection_to(listed.address, listed.port, passed.timeout);
+  const auto symptom = listed.port == passed.port && !address->is_loopback() ? loopback_text : "refuses callers there";
   runner.run(as_caller, [&runner, passed, listed, symptom, done](const result<void>& connected) {
-    if (connected || connected.error().code == errc::limit_exceeded) return find_failing_redirect(runner, passed, done);
+    if (!is_refused(connected)) return find_loopback_port(runner, passed, listed, done);
     const auto text =
         fmt::format("it is listed at {}, but {}", catalog::authority_of(listed.address, listed.port), symptom);
     listed.is_binding ? done(fail(errc::unavailable, "{}", text)) : done(text);

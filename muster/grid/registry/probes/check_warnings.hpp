@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <string>
+#include "muster/base/named_ports.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
 
 namespace muster::probes {
@@ -11,6 +12,7 @@ struct listing {
   std::string address{};   ///< may be empty
   bool is_binding{false};  ///< not to listen there is a failure, and not only a warning
   std::uint16_t port{0};
+  named_ports more_ports{};  ///< these are never binding, because one may be meant only for this machine
 };
 
 using warning_done = std::function<void(const result<std::string>&)>;

@@ -80,7 +80,7 @@ bool tunnel::advance(call& open, instant now) {
     deadline_ = std::min(deadline_, end);
     return true;
   }
-  ready_.answers.emplace_back(id, fail(errc::unavailable, "this agent reaches no replica"));
+  ready_.answers.emplace_back(id, fail(errc::unavailable, "this agent reaches no replica; its log says why"));
   return false;
 }
 
