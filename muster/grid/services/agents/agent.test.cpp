@@ -223,6 +223,27 @@ TEST_F(an_agent, does_not_believe_a_replica_that_has_just_returned) {
   EXPECT_TRUE(known->has_source && sent<subscribe>());
 }
 
+TEST_F(an_agent, does_not_call_a_machine_silent_while_a_replica_that_may_hear_it_starts) {
+  const auto open = [this](link_id link, bool knows_services) {
+    heard_at[link] = now;
+    core.handle_session({event_kind::opened, link, "replica", {}, node_protocol::version_with_witnesses}, now);
+    receive(census{1, knows_services}, link);
+  };
+  open(first_link, /*knows_services=*/true);
+  follow("web");
+  receive(stamped_update{{"web"}, {{"b", hearing::heard}}});
+  pass(seconds{10}, {first_link});
+  open(second_link, /*knows_services=*/false);
+  receive(stamped_update{{"web"}, {{"b", hearing::silent}}});
+  receive(testimony{{"b", hearing::silent}, {.is_whole = true}});
+  const auto settles_within = [this](int wait_s) {
+    for (; wait_s > 0 && !sent<change_inquiries>(); --wait_s) pass(seconds{1}, {first_link, second_link});
+    return sent<change_inquiries>().has_value();
+  };
+  EXPECT_FALSE(settles_within(5));
+  EXPECT_TRUE(settles_within(1));
+}
+
 // --- Sessions ---
 
 TEST_F(an_agent, leaves_a_replica_that_rejects_it_and_tries_again_later) {

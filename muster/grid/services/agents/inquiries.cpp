@@ -138,6 +138,8 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
   if (shown != nullptr && replicas_.is_source_doubted()) return false;
   if (told.hearing == hearing::silent && shown != nullptr) {
     if (replicas_.is_source_cut_off()) return false;
+    // The source's link to the machine may be broken, while the replicas that hear it are being reloaded.
+    if (shown->hearing >= hearing::closed && !is_due(replicas_.witnesses_due_at(now), now)) return false;
     const bool may_be_cut_off = is_only_witness && replicas_.is_source_own();
     if (may_be_cut_off && !is_due(of_source.since + cut_off_notice_time, now)) return false;
     if (told.version < shown->version) {

@@ -17,6 +17,9 @@ constexpr duration probation_max = std::chrono::seconds{5};
 constexpr duration switch_delay = std::chrono::seconds{3};
 constexpr duration new_source_time = std::chrono::seconds{6};
 constexpr duration reload_return_time = std::chrono::seconds{5};
+constexpr duration replica_start_time = std::chrono::seconds{6};
+/// An agent that starts opens its sessions together, but one replica answers first.
+constexpr duration session_gap_max = std::chrono::seconds{1};
 
 }  // namespace
 
@@ -36,9 +39,9 @@ void source_choice::handle_responsive(link_id link, instant now) {
 }
 
 void source_choice::begin_probation(link_id link, instant now) {
-  if (!has_had_source_) return;  // any answer is better than none
   auto& one = replicas_.at(link);
   one.returned_at = now;
+  if (!has_had_source_) return;  // any answer is better than none
   one.trusted_from = now + probation;
   if (source_ == link) source_.reset();
 }
@@ -119,6 +122,15 @@ bool source_choice::awaits_witness(instant now) const {
   return now < may_return_until_ || std::ranges::any_of(replicas_, [&](const auto& entry) {
            return is_heard(entry.first) && !can_serve(entry.second, now);
          });
+}
+
+instant source_choice::witnesses_due_at(instant now) const {
+  instant out{};
+  for (const auto& [link, one] : replicas_) {
+    if (!is_heard(link)) continue;
+    out = std::max(out, one.returned_at + (can_serve(one, now) ? session_gap_max : replica_start_time));
+  }
+  return out;
 }
 
 instant source_choice::next_deadline() const noexcept { return std::min(next_change_at_, switch_at_); }

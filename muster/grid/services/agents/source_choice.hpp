@@ -48,6 +48,9 @@ class source_choice {
   /// Whether a replica that is no witness now may soon be one, because it is starting or has just returned.
   /// This counts only while the source is new. An older one has seen a machine go if it lacks it.
   [[nodiscard]] bool awaits_witness(instant now) const;
+  /// Until when the present witnesses are probably not all: a replica is heard but cannot serve yet, or sessions are
+  /// just opening.
+  [[nodiscard]] instant witnesses_due_at(instant now) const;
   /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// As of the last `advance`.
