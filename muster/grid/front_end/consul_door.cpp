@@ -12,14 +12,13 @@ constexpr std::string_view plain_text_type = "text/plain; charset=utf-8";
 os::http_response to_http(const consul::query_table::answer& answer, const consul_backend::freshness& age,
                           bool is_text) {
   const auto since_contact = std::chrono::duration_cast<std::chrono::milliseconds>(age.since_contact);
+  os::http_response out{answer.status, std::string{is_text ? plain_text_type : "application/json"}, /*body=*/{}};
+  out.shared_body = answer.body;
+  out.headers.reserve(3);
   // ppconsul needs exactly this spelling.
-  os::http_response out{answer.status,
-                        std::string{is_text ? plain_text_type : "application/json"},
-                        /*body=*/{},
-                        {{"X-Consul-Index", std::to_string(answer.index)},
-                         {"X-Consul-Knownleader", answer.knows_master ? "true" : "false"},
-                         {"X-Consul-Lastcontact", std::to_string(since_contact.count())}},
-                        answer.body};
+  out.headers.emplace_back("X-Consul-Index", std::to_string(answer.index));
+  out.headers.emplace_back("X-Consul-Knownleader", answer.knows_master ? "true" : "false");
+  out.headers.emplace_back("X-Consul-Lastcontact", std::to_string(since_contact.count()));
   if (!answer.header.first.empty()) out.headers.push_back(answer.header);
   if (age.is_stale) out.headers.emplace_back("X-Muster-Stale", "true");
   return out;
@@ -43,17 +42,17 @@ void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::
   auto routed = consul::route({request.method, request.target}, self_.datacenter);
   if (!routed) return responder_of(exchange)(routed.error());
   const auto needed = routed->right;
-  if (needed == api::right::none) return serve(exchange, sender, /*user=*/{}, *routed);
+  if (needed == api::right::none) return serve(exchange, sender, /*user=*/{}, *std::move(routed));
   const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
   backend_.admit(sender, needed,
-                 [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) {
-                   user ? serve(exchange, sender, user->name, known) : responder_of(exchange)(user.error());
+                 [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) mutable {
+                   user ? serve(exchange, sender, user->name, std::move(known)) : responder_of(exchange)(user.error());
                  });
 }
 
 void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-                        const std::string& user, const consul::routed_request& routed) {
+                        const std::string& user, consul::routed_request routed) {
   if (routed.is_reload) return backend_.reload(responder_of(exchange));
   if (!routed.node_to_forget.empty()) {
     return backend_.administer(sender, user, {"DELETE", "/api/v1/nodes/" + api::percent_encode(routed.node_to_forget)},
@@ -74,20 +73,19 @@ void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, cons
   }
   // Otherwise a caller that has hung up would go on starting a program that fails.
   if (routed.read.wakes) exchange->watch_client();
-  if (!routed.read.needs_master) return read(exchange, routed.read, strand_.now());
+  if (!routed.read.needs_master) return read(exchange, std::move(routed.read), strand_.now());
   backend_.confirm([this, exchange, asked = routed.read](const api::response& answer) {
     if (answer.status != 200) return responder_of(exchange)(answer);
     strand_.post([this, exchange, asked] { read(exchange, asked, strand_.now()); });
   });
 }
 
-void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked,
-                       instant arrival) {
+void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival) {
   auto is_ready = backend_.can_answer(asked);
   if (asked.wakes && is_ready.value_or(false)) is_ready = wake_service(asked, arrival);
   if (!is_ready) return responder_of(exchange)(consul::refusal_of(is_ready.error()));
   if (!*is_ready) {
-    held_.push_back({exchange, asked, arrival});
+    held_.push_back({exchange, std::move(asked), arrival});
     return;
   }
   auto respond = [exchange, &backend = backend_,
@@ -96,7 +94,8 @@ void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const
     exchange->respond(to_http(*answer, backend.age(), is_text));
   };
   consul::query_table::caller from{std::move(respond), [client = exchange.get()] { return client->is_open(); }};
-  if (queries_.handle_query(asked, std::move(from), backend_.current(), strand_.now())) exchange->watch_client();
+  const bool waits = queries_.handle_query(std::move(asked), std::move(from), backend_.current(), strand_.now());
+  if (waits) exchange->watch_client();
 }
 
 result<bool> consul_door::wake_service(const consul::query& asked, instant arrival) {

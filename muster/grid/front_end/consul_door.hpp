@@ -34,8 +34,8 @@ class consul_door {
   };
 
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-             const std::string& user, const consul::routed_request& routed);
-  void read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked, instant arrival);
+             const std::string& user, consul::routed_request routed);
+  void read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival);
   /// Starts the service if the read asks for that. Returns whether it is awake, and fails once the read's time is over.
   [[nodiscard]] result<bool> wake_service(const consul::query& asked, instant arrival);
 

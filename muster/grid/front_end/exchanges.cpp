@@ -11,6 +11,7 @@ namespace {
 
 /// Whether the header `Host` names an address beyond loopback that does not lead straight to the agent.
 bool names_a_proxy(std::string_view header, const api::admission_rules& rules) {
+  if (header.starts_with("127.0.0.1:")) return false;  // the usual case needs no parser
   auto named = config::parse_host_port(header);
   if (!named) named = config::parse_host_port(fmt::format("{}:80", header));
   const auto address = named ? config::parse_ip_address(named->host) : std::nullopt;
@@ -27,7 +28,7 @@ bool names_a_proxy(std::string_view header, const api::admission_rules& rules) {
 
 api::credentials credentials_of(const os::http_request& request) {
   bool is_proxied = false;
-  for (const auto* name : {"forwarded", "x-forwarded-for", "x-real-ip", "via"}) {
+  for (const std::string_view name : {"forwarded", "x-forwarded-for", "x-real-ip", "via"}) {
     is_proxied |= !request.header(name).empty();
   }
   return {std::string{request.header("authorization")}, request.address, request.is_from_loopback && !is_proxied,

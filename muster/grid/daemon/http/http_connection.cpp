@@ -57,14 +57,19 @@ http_response http_error(unsigned status, errc code, std::string_view message) {
 }
 
 std::string head_of(const http_response& response, bool keeps_open, std::optional<std::size_t> length) {
-  const std::string reason{http::obsolete_reason(http::int_to_status(response.status))};
-  auto head = fmt::format(
-      "HTTP/1.1 {} {}\r\nServer: muster\r\nDate: {}\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
-      "X-Content-Type-Options: nosniff\r\nConnection: {}\r\n",
-      response.status, reason, current_http_date(), response.content_type, keeps_open ? "keep-alive" : "close");
-  for (const auto& [name, value] : response.headers) head.append(name).append(": ").append(value).append("\r\n");
-  if (length) head.append("Content-Length: ").append(std::to_string(*length)).append("\r\n");
-  head += "\r\n";
+  constexpr std::size_t usual_head_bytes = 512;
+  std::string head;
+  head.reserve(usual_head_bytes);
+  const auto add = [&](const auto&... parts) { (head.append(parts), ...).append("\r\n"); };
+  add("HTTP/1.1 ", std::to_string(response.status), " ",
+      std::string{http::obsolete_reason(http::int_to_status(response.status))});
+  add("Server: muster\r\nDate: ", current_http_date());
+  add("Content-Type: ", response.content_type);
+  add("Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
+      keeps_open ? "keep-alive" : "close");
+  for (const auto& [name, value] : response.headers) add(name, ": ", value);
+  if (length) add("Content-Length: ", std::to_string(*length));
+  add("");
   return head;
 }
 
@@ -320,7 +325,8 @@ void http_connection::write_from(std::size_t offset) {
       text.body ? boost::asio::const_buffer{text.body->data(), text.body->size()} : boost::asio::const_buffer{};
   const std::array<boost::asio::const_buffer, 2> rest{boost::asio::buffer(text.head) + offset,
                                                       body + (offset - std::min(offset, text.head.size()))};
-  socket_.write_some(rest, then([this, offset, total = text.size()](std::size_t size) {
+  socket_.write_some(rest, then([this, offset](std::size_t size) {
+                       const auto total = output_.front().size();
                        if (offset + size < total) return write_from(offset + size);
                        output_bytes_ -= total;
                        output_.pop_front();

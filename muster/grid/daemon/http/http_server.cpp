@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <concepts>
 #include <exception>
+#include <functional>
 #include <future>
 #include <thread>
 #include <utility>
@@ -49,9 +51,10 @@ class posted_exchange final : public http_exchange {
   }
 
  private:
-  void post(std::function<void(http_connection&)> work) const {
-    inbox_->post([connection = connection_, work = std::move(work)] {
-      if (const auto live = connection.lock()) work(*live);
+  template <std::invocable<http_connection&> Work>
+  void post(Work work) const {
+    inbox_->post([connection = connection_, work = std::move(work)]() mutable {
+      if (const auto live = connection.lock()) std::invoke(work, *live);
     });
   }
 
