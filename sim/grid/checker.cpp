@@ -19,13 +19,19 @@ bool is_broken(const machine& one) {
   return one.disk.state == disk_state::failing || one.disk.state == disk_state::hanging;
 }
 
-bool is_listed(const services::view& view, const std::string& id) {
-  return std::ranges::any_of(view.sorted(), [&](const services::service* service) {
+const services::instance* find_passing(const services::view& view, const std::string& id) {
+  for (const auto* service : view.sorted()) {
     for (const auto& one : service->instances) {
-      if (one.value.id() == id && one.value.verdict.status == catalog::health::passing) return true;
+      if (one.value.id() == id && one.value.verdict.status == catalog::health::passing) return &one.value;
     }
-    return false;
-  });
+  }
+  return nullptr;
+}
+
+bool lists_wrong_port(const services::view& view, const std::string& id, std::int32_t pid) {
+  const auto* listed = find_passing(view, id);
+  return listed != nullptr &&
+         ports_of(listed->record->instance)[port_name] != host::ports_of(pid).more_ports[port_name];
 }
 
 }  // namespace
@@ -250,9 +256,14 @@ void checker::check_denials(const std::string& id, const ledger::entry& known) {
     }
     const auto* told = lacks ? state->nodes.missing_changes.get(host.name()) : nullptr;
     const bool hides = told != nullptr && (*told)->kept_servers.contains(id) && is_in_contact(host, *server) &&
-                       !is_listed(state->services, id);
+                       find_passing(state->services, id) == nullptr;
     if (measure("hidden program", id, server->index(), hides) > boot_time) {
       run_.report_violation("{} does not list the kept program {}", server->name(), id);
+    }
+    const bool misleads = state && state->is_serving && is_in_contact(host, *server) &&
+                          lists_wrong_port(state->services, id, host.host.pid_of(id));
+    if (measure("wrong port", id, server->index(), misleads) > problem_time) {
+      run_.report_violation("{} lists a named port that {} does not have", server->name(), id);
     }
   }
 }

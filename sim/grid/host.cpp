@@ -3,12 +3,11 @@
 #include "muster/base/overloaded.hpp"
 
 namespace muster::sim::grid {
-namespace {
 
-/// Every process gets a port. Only those that ask for one are listed with it.
-std::uint16_t port_of(std::int32_t pid) { return static_cast<std::uint16_t>(20'000 + pid % 10'000); }
-
-}  // namespace
+grid_node::start_facts host::ports_of(std::int32_t pid) {
+  const auto from = [pid](int first) { return static_cast<std::uint16_t>(first + pid % 10'000); };
+  return {.port = from(20'000), .more_ports = {{port_name, from(30'000)}}};
+}
 
 bool host::blocks(const grid_node::host_action& action) const {
   return disk_.state == disk_state::hanging && !std::holds_alternative<grid_node::signal_process>(action.content);
@@ -20,7 +19,7 @@ grid_node::action_done host::perform(const grid_node::host_action& action) {
   if (const auto* spawn = std::get_if<grid_node::spawn_process>(&action.content)) {
     if (running_.contains(id)) run_.report_violation("{} is started twice", id);
     done.pid = pids_[id] = ++last_pid_;
-    done.start.port = port_of(done.pid);
+    done.start = ports_of(done.pid);
     handlers_.on_start(id, running_[id] = version_of(*spawn->plan));
   } else if (std::holds_alternative<grid_node::signal_process>(action.content)) {
     if (!running_.contains(id)) return done;
@@ -69,7 +68,7 @@ std::vector<grid_node::found_server> host::scan() const {
     auto& found = out.emplace_back(grid_node::found_server{id});
     if (!running_.contains(id)) continue;
     found.pid = pids_.at(id);
-    found.start.port = port_of(found.pid);
+    found.start = ports_of(found.pid);
     found.adoption = record;
   }
   return out;

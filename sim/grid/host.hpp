@@ -23,6 +23,9 @@ class host {
   host(run_state& run, grid::disk& storage, callbacks handlers)
       : run_{run}, disk_{storage}, handlers_{std::move(handlers)} {}
 
+  /// Every process gets new ports, so a listing of its predecessor's is noticed.
+  [[nodiscard]] static grid_node::start_facts ports_of(std::int32_t pid);
+
   /// Whether the action would wait for a hanging disk.
   [[nodiscard]] bool blocks(const grid_node::host_action& action) const;
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);

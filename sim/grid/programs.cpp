@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/descriptor/port_names.hpp"
 
 namespace muster::sim::grid {
 namespace {
@@ -27,8 +28,10 @@ std::shared_ptr<IceGrid::ServerDescriptor> server_of(const std::string& applicat
   server->exe = "/bin/program";
   server->options = options_of(id, number);
   server->activation = "always";
-  server->propertySet.properties = {
-      {"Muster.Ice", "0"}, {"Muster.Service.Name", application}, {"Muster.Service.Port", "8080"}};
+  server->propertySet.properties = {{"Muster.Ice", "0"},
+                                    {"Muster.Service.Name", application},
+                                    {"Muster.Service.Port", "8080"},
+                                    {descriptor::port_names_property, port_name}};
   return server;
 }
 

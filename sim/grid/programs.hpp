@@ -44,4 +44,7 @@ using versions = std::map<std::string, version>;
 /// 0 if the plan's command is none that `descriptor_of` makes.
 [[nodiscard]] version version_of(const descriptor::server_plan& plan);
 
+/// Each program has one named port.
+inline constexpr const char* port_name = "http";
+
 }  // namespace muster::sim::grid

@@ -20,19 +20,57 @@ TEST(simulated_grid, gives_the_same_trace_for_the_same_seed) {
   EXPECT_EQ(run_seed(1, {}).trace_hash, run_seed(1, {}).trace_hash);
 }
 
-TEST(simulated_grid, reports_the_promise_that_each_sabotage_breaks) {
+// Each search is a test of its own, because together they take minutes.
+
+TEST(simulated_grid, reports_a_grid_that_hides_terms) {
   EXPECT_TRUE(is_found(sabotage::hides_terms, "stops the healthy program"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_hides_missing_changes) {
   EXPECT_TRUE(is_found(sabotage::hides_missing_changes, "is promoted without the change"));
+}
+
+TEST(simulated_grid, reports_a_grid_whose_node_forgets_grid) {
   EXPECT_TRUE(is_found(sabotage::node_forgets_grid, "stops the healthy program"));
+}
+
+TEST(simulated_grid, reports_a_grid_whose_node_loses_plans) {
   EXPECT_TRUE(is_found(sabotage::node_loses_plans, "does not run its program"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_forces_copies) {
   EXPECT_TRUE(is_found(sabotage::forces_copies, "stops the healthy program"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_ignores_disks) {
   EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk", /*first=*/700));
+}
+
+TEST(simulated_grid, reports_a_grid_that_calls_failing_disks_writable) {
   EXPECT_TRUE(is_found(sabotage::ignores_disks, "says that it is writable", /*first=*/700));
+}
+
+TEST(simulated_grid, reports_a_grid_that_stops_on_failure) {
   EXPECT_TRUE(is_found(sabotage::stops_on_failure, "stops the healthy program"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_loses_revocations) {
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "accepts the revoked certificate"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_obeys_revoked_certificates) {
   EXPECT_TRUE(is_found(sabotage::loses_revocations, "obeys the revoked certificate"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_writes_back_blindly) {
   EXPECT_TRUE(is_found(sabotage::writes_back_blindly, "by scaler"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_forgets_rollouts) {
   EXPECT_TRUE(is_found(sabotage::forgets_rollouts, "rollouts do not end"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_updates_at_once) {
   EXPECT_TRUE(is_found(sabotage::updates_at_once, "leaves the service empty"));
 }
 
