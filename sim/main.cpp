@@ -1,5 +1,5 @@
 // muster-sim runs Muster's protocol logic on a simulated network, disk and clock with random faults. A *world*
-// simulates one part of Muster. See docs/internals/simulation.md.
+// simulates one part of Muster. See sim/README.md.
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -142,7 +142,7 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 256));
   std::vector<std::string> world_names{"all"};
   for (const auto& each : muster::sim::worlds()) world_names.emplace_back(each.name);
-  app.add_option("--world", args.world_name, "What to simulate; see docs/internals/simulation.md")
+  app.add_option("--world", args.world_name, "What to simulate; see sim/README.md")
       ->capture_default_str()
       ->transform(CLI::IsMember(world_names))
       ->transform([](const std::string& name) { return name == "both" ? "all" : name; });  // "both" is a hidden alias
@@ -150,8 +150,7 @@ int main(int argc, char** argv) {
   nightly_flag->excludes(seed_option);
   app.add_flag("--long", args.is_long, "Make the fault phase of each seed six times as long");
   app.add_flag("--quiet", args.quiet, "No trace and no progress");
-  app.add_option("--sabotage", args.sabotage_name,
-                 "Inject this defect to test the checker (docs/internals/simulation.md)");
+  app.add_option("--sabotage", args.sabotage_name, "Inject this defect to test the checker (sim/README.md)");
   auto* scale_option =
       app.add_option("--scale", args.cluster_sizes,
                      "Instead of running seeds, measure the spread and cost of changes in clusters of these sizes")

@@ -25,7 +25,7 @@ struct world {
   run_outcome (*run)(std::uint64_t seed, const seed_options& options){nullptr};
 };
 
-/// All worlds. docs/internals/simulation.md describes each of them.
+/// All worlds. sim/README.md describes each of them.
 [[nodiscard]] const std::vector<world>& worlds();
 
 }  // namespace muster::sim

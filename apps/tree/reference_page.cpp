@@ -17,8 +17,8 @@ constexpr std::size_t sharing_commands_min = 3;
 
 constexpr const char* reference_introduction = R"(# Commands
 
-This page has the same text as `muster help COMMAND` and the manual pages, such as `man muster-run`. What several
-commands share, including their usual [exit status](#exit-status), is [at the end](#common-to-many-commands).
+`muster help COMMAND` and the manual pages, such as `man muster-run`, have this text and further examples. *Also* names
+the arguments and options that are explained [at the end](#common-to-many-commands), with the usual exit status.
 
 The page is generated from the tree of commands in `apps/`. To update it, run
 `MUSTER_REWRITE_EXPECTED=1 ./dev test --filter command_tree`.
@@ -78,11 +78,10 @@ std::string markdown_body(const page_section& section) {
 std::string markdown_parameters(const command_page& page, const shared_meanings& shared) {
   std::vector<page_entry> own;
   std::vector<std::string> terms;
-  std::vector<std::string> links;
   for (const auto& section : page.sections) {
     if (section.is_common && !section.entries.empty()) {
       const auto title = in_lower_case(section.title);
-      links.push_back(fmt::format("the [{}](#{})", title, page_name(title)));
+      terms.push_back(fmt::format("[{}](#{})", title, page_name(title)));
     }
     if (!has_parameters(section)) continue;
     for (const auto& entry : section.entries) {
@@ -93,9 +92,8 @@ std::string markdown_parameters(const command_page& page, const shared_meanings&
       }
     }
   }
-  if (!terms.empty()) links.insert(links.begin(), fmt::format("the [shared](#shared) {}", fmt::join(terms, ", ")));
-  if (links.empty()) return markdown_table(own);
-  return markdown_table(own) + markdown_paragraph(fmt::format("It takes {}.", fmt::join(links, ", and ")));
+  if (terms.empty()) return markdown_table(own);
+  return markdown_table(own) + markdown_paragraph(fmt::format("Also: {}.", fmt::join(terms, ", ")));
 }
 
 /// Their own sections follow at once.
@@ -108,6 +106,9 @@ std::string markdown_verbs(const std::vector<page_entry>& verbs) {
   return markdown_paragraph(fmt::format("Its verbs are {}.", fmt::join(links, ", ")));
 }
 
+/// A single line adds little to the synopsis above it.
+bool is_single_example(const page_section& section) { return section.title == "Example"; }
+
 /// Adds the page's common sections to `common`.
 std::string markdown_page(const command_page& page, const shared_meanings& shared, std::vector<page_section>& common) {
   std::string out =
@@ -118,7 +119,7 @@ std::string markdown_page(const command_page& page, const shared_meanings& share
       if (std::ranges::count(common, section.title, &page_section::title) == 0) common.push_back(section);
     } else if (section.title == "Verbs") {
       out += markdown_verbs(section.entries);
-    } else if (!has_parameters(section)) {
+    } else if (!has_parameters(section) && !is_single_example(section)) {
       // A heading would give the page hundreds of equal anchors.
       out += fmt::format("\n**{}**\n{}", section.title, markdown_body(section));
     }

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Runs three servers and three agents through seeded faults. docs/internals/simulation.md has the method."""
+"""Runs three servers and three agents through seeded faults. sim/README.md has the method."""
 
 import argparse
 import contextlib

@@ -904,7 +904,7 @@ components:
         load: {type: [number, "null"]}
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
-        runs_programs: {type: [boolean, "null"], description: Null if the node is down or older than 0.3.0.}
+        runs_programs: {type: [boolean, "null"], description: Null if the node is down or too old to say.}
         address: {type: string}
         system: {type: string}
         processors: {type: integer}

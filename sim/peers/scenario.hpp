@@ -15,7 +15,7 @@
 namespace muster::sim::peers {
 
 /// A deliberate defect, to prove that the simulation's checks detect it. The code under test stays unchanged. See
-/// docs/internals/simulation.md.
+/// sim/README.md.
 enum class sabotage : std::uint8_t {
   none,
   loses_changes,           ///< now and then a registration or deregistration never reaches the receptionist

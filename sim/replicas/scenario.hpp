@@ -12,7 +12,7 @@
 namespace muster::sim::replicas {
 
 /// A defect that a test plants in the code around the replica, to prove that the simulation's checker detects it. See
-/// docs/internals/simulation.md.
+/// sim/README.md.
 enum class sabotage : std::uint8_t {
   none,
   answers_before_durable,  ///< a commit is reported done while it can still be lost

@@ -156,8 +156,8 @@ void add_registration_options(verb_parser& parser, operate_command_line::pairs& 
   add_parameter(parser, to, "--port", "PORT", "Where the instance answers, from 0 to 65535.")->required();
   add_parameter(parser, to, "--address", "HOST", "Its address. Default: that of this machine.");
   add_parameter(parser, to, "--id", "ID",
-                "At an agent, the id counts only on that machine. At a plain registry it is unique in the grid. "
-                "Default: the service's name.");
+                "At an agent, the id counts only on that machine. At a standalone replica it is unique in the "
+                "grid. Default: the service's name.");
   add_parameters(parser, to, "--tag", "TAG", "A tag. May be repeated.");
   add_parameters(parser, to, "--meta", "KEY=VALUE", "Metadata. May be repeated.");
   add_parameter(parser, to, "--ttl", "TIME",

@@ -91,7 +91,7 @@ Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.y
 each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
 slaves that keep dropping out, changes that are refused for lack of space, and agents that are stale or short of disk.
 
-See [how to free space](../guide/recovery.md#the-disk-or-the-map-is-full), and
+See [how to free space](../guide/recovery.md#the-disk-or-the-database-is-full), and
 [what to do about a refused replica](../guide/recovery.md#a-replica-is-refused).
 )";
   return out;

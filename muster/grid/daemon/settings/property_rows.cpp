@@ -141,7 +141,7 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.MasterNames", text, "Master", 0, 0, supported,
      "With RequireReplicaCertCN: the names of the replicas that may act as master, separated by commas.", ""},
     {"Muster.Tls.RequireRoles", boolean, "0", 0, int_max, supported,
-     "Only a peer whose certificate was made for a server may replicate or command a node, and each peer must use the "
+     "Only a peer whose certificate was made with --server may replicate or command a node, and each peer must use the "
      "name in its certificate. This also applies to nodes.",
      ""},
     {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,
