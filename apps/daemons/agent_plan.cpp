@@ -203,7 +203,12 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
   if (!options.tls.empty()) out["IceSSL.TrustOnly.Server.IceGrid.Registry.Server"] = "OU=server;OU=agent";
 }
 
-std::string headline_of(const config::node_settings& settings, const first_contact& contact) {
+std::string headline_of(const config::node_settings& settings, first_contact contact) {
+  // Its own replica opens that port only when it has joined, so the failure there is no cause.
+  const auto is_own = [&](const auto& failed) {
+    return failed.first.starts_with(settings.registry->endpoints.client + ' ');
+  };
+  if (settings.registry) std::erase_if(contact.failures, is_own);
   const bool is_alone = settings.registry && contact.replicas.size() == 1 && contact.replicas.contains(settings.name);
   if (!contact.replicas.empty() && (!is_alone || contact.failures.empty())) {
     return fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server agent" : "");

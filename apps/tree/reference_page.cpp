@@ -13,38 +13,20 @@ namespace muster::config {
 namespace {
 
 constexpr std::size_t markdown_columns = 120;
-constexpr std::size_t sharing_commands_min = 3;
 
 constexpr const char* reference_introduction = R"(# Commands
 
-`muster help COMMAND` and the manual pages, such as `man muster-run`, have this text and further examples. *Also* names
-the arguments and options that are explained [at the end](#common-to-many-commands), with the usual exit status.
+`muster help COMMAND` and the manual pages, such as `man muster-run`, have this text and further examples. Each option
+is explained once, and *also* links to that place. The usual [exit status](#exit-status) is at the end.
 
 The page is generated from the tree of commands in `apps/`. To update it, run
 `MUSTER_REWRITE_EXPECTED=1 ./dev test --filter command_tree`.
 )";
 
-/// The meanings of the arguments and options that the reference explains only once, by their terms.
-using shared_meanings = std::map<std::string, std::string>;
+/// The command that has first explained a term with this text.
+using explanations = std::map<std::pair<std::string, std::string>, std::string>;
 
 bool has_parameters(const page_section& section) { return section.title == "Arguments" || section.title == "Options"; }
-
-/// A term with several meanings is shared in its most frequent one.
-shared_meanings find_shared_meanings(const std::vector<command_page>& pages) {
-  std::map<std::string, std::map<std::string, std::size_t>> counts;
-  for (const auto& page : pages) {
-    for (const auto& section : page.sections) {
-      if (!has_parameters(section)) continue;
-      for (const auto& entry : section.entries) ++counts[entry.term][entry.text];
-    }
-  }
-  shared_meanings out;
-  for (const auto& [term, by_text] : counts) {
-    const auto usual = std::ranges::max_element(by_text, {}, [](const auto& counted) { return counted.second; });
-    if (usual->second >= sharing_commands_min) out.emplace(term, usual->first);
-  }
-  return out;
-}
 
 std::string markdown_paragraph(std::string_view paragraph) {
   return fmt::format("\n{}\n", fmt::join(wrapped(paragraph, markdown_columns), "\n"));
@@ -69,31 +51,39 @@ std::string markdown_table(const std::vector<page_entry>& entries) {
   return out;
 }
 
-std::string markdown_body(const page_section& section) {
-  const auto code = section.code.empty() ? "" : fmt::format("\n```sh\n{}\n```\n", section.code);
-  return markdown_prose(section.text) + markdown_table(section.entries) + code;
+/// A table of the entries that are new, and a sentence with `links` and those to the other entries.
+std::string markdown_entries(const std::vector<page_entry>& entries, const std::string& command,
+                             explanations& explained, const std::vector<std::string>& links = {}) {
+  std::vector<page_entry> own;
+  std::vector<std::string> others;
+  for (const auto& entry : entries) {
+    if (const auto [first, is_new] = explained.try_emplace({entry.term, entry.text}, command); is_new) {
+      own.push_back(entry);
+    } else {
+      others.push_back(fmt::format("[`{}`](#{})", entry.term, page_name(first->second)));
+    }
+  }
+  others.insert(others.end(), links.begin(), links.end());
+  if (others.empty()) return markdown_table(own);
+  return markdown_table(own) + markdown_paragraph(fmt::format("Also: {}.", fmt::join(others, ", ")));
 }
 
-/// One table of the command's own arguments and options, and a sentence that names the others.
-std::string markdown_parameters(const command_page& page, const shared_meanings& shared) {
-  std::vector<page_entry> own;
-  std::vector<std::string> terms;
+std::string markdown_body(const page_section& section, const std::string& entries) {
+  const auto code = section.code.empty() ? "" : fmt::format("\n```sh\n{}\n```\n", section.code);
+  return markdown_prose(section.text) + entries + code;
+}
+
+std::string markdown_parameters(const command_page& page, explanations& explained) {
+  std::vector<page_entry> entries;
+  std::vector<std::string> links;
   for (const auto& section : page.sections) {
     if (section.is_common && !section.entries.empty()) {
       const auto title = in_lower_case(section.title);
-      terms.push_back(fmt::format("[{}](#{})", title, page_name(title)));
+      links.push_back(fmt::format("[{}](#{})", title, page_name(title)));
     }
-    if (!has_parameters(section)) continue;
-    for (const auto& entry : section.entries) {
-      if (const auto found = shared.find(entry.term); found != shared.end() && found->second == entry.text) {
-        terms.push_back(fmt::format("`{}`", entry.term));
-      } else {
-        own.push_back(entry);
-      }
-    }
+    if (has_parameters(section)) entries.insert(entries.end(), section.entries.begin(), section.entries.end());
   }
-  if (terms.empty()) return markdown_table(own);
-  return markdown_table(own) + markdown_paragraph(fmt::format("Also: {}.", fmt::join(terms, ", ")));
+  return markdown_entries(entries, page.name, explained, links);
 }
 
 /// Their own sections follow at once.
@@ -110,10 +100,10 @@ std::string markdown_verbs(const std::vector<page_entry>& verbs) {
 bool is_single_example(const page_section& section) { return section.title == "Example"; }
 
 /// Adds the page's common sections to `common`.
-std::string markdown_page(const command_page& page, const shared_meanings& shared, std::vector<page_section>& common) {
+std::string markdown_page(const command_page& page, explanations& explained, std::vector<page_section>& common) {
   std::string out =
       fmt::format("\n## {}\n{}{}\n```text\n{}\n```\n{}", page.name, markdown_prose(page.summary),
-                  markdown_prose(page.description), fmt::join(page.usage, "\n"), markdown_parameters(page, shared));
+                  markdown_prose(page.description), fmt::join(page.usage, "\n"), markdown_parameters(page, explained));
   for (const auto& section : page.sections) {
     if (section.is_common) {
       if (std::ranges::count(common, section.title, &page_section::title) == 0) common.push_back(section);
@@ -121,7 +111,8 @@ std::string markdown_page(const command_page& page, const shared_meanings& share
       out += markdown_verbs(section.entries);
     } else if (!has_parameters(section) && !is_single_example(section)) {
       // A heading would give the page hundreds of equal anchors.
-      out += fmt::format("\n**{}**\n{}", section.title, markdown_body(section));
+      out += fmt::format("\n**{}**\n", section.title);
+      out += markdown_body(section, markdown_entries(section.entries, page.name, explained));
     }
   }
   return out;
@@ -130,13 +121,14 @@ std::string markdown_page(const command_page& page, const shared_meanings& share
 }  // namespace
 
 std::string reference_page(const std::vector<command_page>& pages) {
-  const auto shared = find_shared_meanings(pages);
+  explanations explained;
   std::string out = reference_introduction;
-  std::vector<page_section> common{{.title = "Shared"}};
-  for (const auto& [term, text] : shared) common.front().entries.push_back({term, text});
-  for (const auto& page : pages) out += markdown_page(page, shared, common);
+  std::vector<page_section> common;
+  for (const auto& page : pages) out += markdown_page(page, explained, common);
   out += "\n## Common to many commands\n";
-  for (const auto& section : common) out += fmt::format("\n### {}\n{}", section.title, markdown_body(section));
+  for (const auto& section : common) {
+    out += fmt::format("\n### {}\n{}", section.title, markdown_body(section, markdown_table(section.entries)));
+  }
   return out;
 }
 

@@ -1,9 +1,11 @@
 """An agent that cannot join its grid says so at its start, and says why."""
 
 import shutil
+import socket
 import unittest
 
 from support.agents import AgentGrid
+from support.commands import run
 
 
 class JoiningTest(unittest.TestCase):
@@ -30,6 +32,23 @@ class JoiningTest(unittest.TestCase):
 
     def test_an_agent_without_tls_does_not_say_that_it_runs(self):
         self.assert_refused(self.grid.add_agent("b", self.founder), "has not joined its grid")
+
+    def test_a_failed_handshake_is_not_logged_at_each_attempt(self):
+        without_tls = self.grid.add_server("c").start()
+        agent = self.grid.add_agent("b", without_tls, "--tls", self.grid.certificate("b"))
+        self.assert_refused(agent, "ProtocolException")
+        self.assertNotIn("local address", agent.log())
+
+    def test_a_reload_is_not_refused_for_a_port_that_the_starting_agent_has_opened_meanwhile(self):
+        def trial(port):
+            """Plays the agent that asks the installed program, and has not yet told it of any port."""
+            return run("env", "MUSTER_IS_ON_TRIAL=1", "MUSTER_PARENT_PORTS=", *agent.command(),
+                       f"--Muster.Agent.Http.Endpoint=127.0.0.1:{port}",
+                       f"--Muster.Agent.Dns.Endpoint=127.0.0.1:{agent.dns_port}").stderr
+        agent = self.grid.add_agent("b", self.founder)
+        self.assertIn("already in use", trial(self.founder.http_port))
+        with socket.create_server(("127.0.0.1", agent.http_port)):
+            self.assertNotIn("already in use", trial(agent.http_port))
 
 
 if __name__ == "__main__":

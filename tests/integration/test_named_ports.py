@@ -1,10 +1,12 @@
 """Copies and registrations have named ports, which every kind of caller finds."""
 
 import json
+import socket
 import unittest
 
 from support.grid import wait_until
 from support.ports_guide import GUIDE, run_shop
+from support.privileges import needs_namespaces
 from support.run_test import RunTest, ask
 from support.services import wait_equal
 
@@ -60,6 +62,14 @@ class NamedPortsTest(RunTest):
                            "/usr/bin/python3", "-c", program)
         self.muster("app", "remove", "web")
         self.assertRegex(text, r"its port 'http' is listed at 127.0.0.2:\d+, but listens only on loopback")
+
+    @needs_namespaces
+    def test_a_named_port_that_opens_on_loopback_after_the_first_check_gets_a_warning(self):
+        self.grid.add_agent("b", "--run-programs", "--Muster.Agent.Address=127.0.0.2", self.agent).start()
+        self.assertNotIn("warning", self.muster("run", "web", "--on", "b", "--grace", "5m", "--", "./web", "{port}",
+                                                "host=0.0.0.0", "{port.late}"))
+        with socket.create_server(("127.0.0.1", self.listed()[0]["late"])):
+            wait_until(lambda: "its port 'late'" in self.muster("servers", "describe", "web-1"), "it warns")
 
     def test_a_registration_takes_ports_over_http_and_from_a_file(self):
         self.client.put("service/register", GUIDE["json"])

@@ -47,7 +47,7 @@ struct ping_adapter {
 /// Runs a check whose protocol is not Ice.
 struct check_port {
   descriptor::health_check check;
-  /// The process has not passed yet. If it does now, the result is the text of a `check_warning`.
+  /// The process is still starting. If it passes now, the result is the text of a `check_warning`.
   bool wants_warning{false};
   /// Set if the check's port is that of a service. An empty address stands for the machine's.
   std::optional<std::string> listed_address{};

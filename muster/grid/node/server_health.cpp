@@ -142,11 +142,12 @@ void server_health::begin_check(process_run& run) {
   auto& checks = run.checks;
   checks.due_at = effects_.now() + check_->interval;
   if (check_->protocol != descriptor::check_protocol::ice) {
-    check_port call{*check_, /*wants_warning=*/!checks.has_passed};
+    const bool may_open_ports = !listed_.named.empty() && effects_.now() < *run.activation_time + check_->grace;
+    check_port call{*check_, /*wants_warning=*/!checks.has_passed || (may_open_ports && checks.warning.text.empty())};
     if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
     call.listed_ports = listed_;
     // Otherwise an update that listens only on loopback would replace all copies that serve.
-    call.must_listen_there = effects_.shared.reachable_listeners.contains(service_);
+    call.must_listen_there = !checks.has_passed && effects_.shared.reachable_listeners.contains(service_);
     checks.tickets.insert(effects_.call_remote(std::move(call)));
     return;
   }

@@ -179,7 +179,9 @@ std::string replica_search::describe_failure(const std::exception_ptr& failure) 
         "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({})",
         to_text(failure));
   } catch (...) {
-    return to_text(failure);
+    // The local port differs with each attempt, so the same failure would be logged each time.
+    const auto text = to_text(failure);
+    return text.substr(0, text.find(": local address"));
   }
 }
 
