@@ -47,7 +47,8 @@ class DamagedServerTest(FoundedGridTest):
         self.agent.wait_health({"a/own-1": "passing"}, "db")
         self.founder.wait_health({"n/web-1": "passing"})
         self.wait_problems(self.founder, "no_master")
-        self.founder.muster("replicas", "promote", "b", token=self.token)
+        # The node may have heard of the last change before the master was killed.
+        self.founder.muster("replicas", "promote", "b", "--force", token=self.token)
         self.wait_roles(self.slave, a="slave", b="master")
         self.assertTrue(is_alive(self.pid))
 

@@ -44,7 +44,7 @@ class JoiningTest(unittest.TestCase):
             """Plays the agent that asks the installed program, and has not yet told it of any port."""
             return run("env", "MUSTER_IS_ON_TRIAL=1", "MUSTER_PARENT_PORTS=", *agent.command(),
                        f"--Muster.Agent.Http.Endpoint=127.0.0.1:{port}",
-                       f"--Muster.Agent.Dns.Endpoint=127.0.0.1:{agent.dns_port}").stderr
+                       f"--Muster.Agent.Dns.Endpoint=127.0.0.1:{agent.dns_port}").stdout
         agent = self.grid.add_agent("b", self.founder)
         self.assertIn("already in use", trial(self.founder.http_port))
         with socket.create_server(("127.0.0.1", agent.http_port)):

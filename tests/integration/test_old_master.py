@@ -135,6 +135,8 @@ class ReturnTest(ReplacedTest):
             self.assertRaises(Ice.UnknownException, finder.findObjectById, Ice.Identity("new"))
 
     def test_a_master_that_hears_of_its_successor_from_a_node_has_a_problem_and_stops_no_program(self):
+        # A term without a change leaves no trace, so the node would take its master for a newly promoted one.
+        add(self.master, "old")
         self.master.kill()
         self.slave.stop()
         self.restart_slave_as_master()
