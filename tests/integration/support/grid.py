@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import time
 
+from support.leftovers import kill_processes_in
 from support.ports import free_port
 
 MUSTER = os.environ["MUSTER_BINARY"]
@@ -275,6 +276,7 @@ class Grid:
                 member.process.kill()
                 member.process.wait()
                 member.process = None
+        kill_processes_in(self.directory)
         logs = {member.name: member.log() for member in self.members() if os.path.exists(member.log_file)}
         shutil.rmtree(self.directory, ignore_errors=True)
         # A test that restarts a replica might not notice its crash, so the logs are checked here.
