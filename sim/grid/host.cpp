@@ -69,6 +69,7 @@ std::vector<grid_node::found_server> host::scan() const {
     if (!running_.contains(id)) continue;
     found.pid = pids_.at(id);
     found.start = ports_of(found.pid);
+    if (run_.defect == sabotage::forgets_named_ports) found.start.more_ports.clear();
     found.adoption = record;
   }
   return out;

@@ -137,7 +137,8 @@ std::vector<std::string_view> sabotage_names() {
           "loses_revocations",
           "writes_back_blindly",
           "forgets_rollouts",
-          "updates_at_once"};
+          "updates_at_once",
+          "forgets_named_ports"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return grid_run{seed, options}.run(); }

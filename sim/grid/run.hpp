@@ -23,6 +23,7 @@ enum class sabotage : std::uint8_t {
   writes_back_blindly,    ///< an operator who scales does not say what was read, as before 0.5.0
   forgets_rollouts,       ///< no master goes on with the rollout of another, as before 0.6.0
   updates_at_once,        ///< an update does not roll
+  forgets_named_ports,    ///< a node adopts its programs without their named ports
 };
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();

@@ -74,6 +74,10 @@ TEST(simulated_grid, reports_a_grid_that_updates_at_once) {
   EXPECT_TRUE(is_found(sabotage::updates_at_once, "leaves the service empty"));
 }
 
+TEST(simulated_grid, reports_a_grid_that_forgets_named_ports) {
+  EXPECT_TRUE(is_found(sabotage::forgets_named_ports, "lists a named port"));
+}
+
 TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {
   using enum problems::kind;
   std::vector missing{no_master,     replica_in_trouble,  replica_refused,    data_differs,
