@@ -64,10 +64,8 @@ class FiguresTest(unittest.TestCase):
         page = (SOURCES / "docs/internals/performance.md").read_text("utf-8")
         rows = (r"locate a well-known object \| 1/s", r"change, no slave, 1 in flight \| 1/s",
                 r"change, no slave, 16 in flight \| 1/s", "reads through the agent, per second")
-        # A ratio that varied much between the rounds has a mark, and does not match.
         ratios = [re.search(rf"\| {row} \| [\d,]+ \| [\d,]+ \| ([\d.]+) \|", page)[1] for row in rows]
-        self.assertEqual(re.findall(r"\| ([\d.]+) times", README),
-                         [ratio if float(ratio) < 1 else f"{float(ratio):.0f}" for ratio in ratios])
+        self.assertEqual(re.findall(r"\| ([\d.]+) times", README), [f"{float(ratio):.1f}" for ratio in ratios])
 
 
 if __name__ == "__main__":
