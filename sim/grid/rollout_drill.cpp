@@ -33,8 +33,11 @@ void rollout_drill::start(std::function<void()> then) {
 
 IceGrid::ApplicationDescriptor rollout_drill::descriptor_for(version release) const {
   auto out = descriptor_with_copies(drilled, release, /*copies=*/{});
-  out.serverTemplates.at("program").descriptor->propertySet.properties.back().value = "auto";
-  out.serverTemplates.at("program").descriptor->propertySet.properties.push_back({"Muster.Check.Implied", "0"});
+  auto& properties = out.serverTemplates.at("program").descriptor->propertySet.properties;
+  for (auto& property : properties) {
+    if (property.name == "Muster.Service.Port") property.value = "auto";
+  }
+  properties.push_back({"Muster.Check.Implied", "0"});
   for (const auto machine : copies_) {
     out.nodes[std::string{machine_names.at(machine)}].serverInstances.push_back(
         {"program", {{"copy", std::to_string(machine)}}, {}, {}});
