@@ -315,7 +315,7 @@ class simulation {
     auto& self = replicas_[index];
     log_.line(clock_.now(), name_of(at_replica, index), "** starts");
     self.hub.emplace(settings_, has_servers_ ? name_of(at_agent, index) : "")
-        .handle_serving(/*is_new_grid=*/false, clock_.now(), self.old_sessions_end);
+        .handle_serving(/*is_new_grid=*/false, clock_.now(), self.old_sessions_end, /*expected=*/{});
     self.view.emplace(wall_clock_ms(), settings_);
     network_.start(at_replica, index);
     turn_replica(index);

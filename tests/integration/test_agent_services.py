@@ -8,6 +8,7 @@ import os
 import signal
 import socket
 import threading
+import time
 import unittest
 import uuid
 from pathlib import Path
@@ -276,6 +277,14 @@ class ReplicaFailureTest(AgentTest):
         self.assertEqual(self.server.reload().health(), expected)
         other.consul.register("last")
         self.assertEqual(watcher.wait(expected | passing("o/last")), [expected, expected | passing("o/last")])
+
+    def test_a_restarted_replica_does_not_give_up_a_late_agent_after_two_seconds(self):
+        self.server.stop()
+        self.agent.suspend()
+        start_time = time.monotonic()
+        self.server.start()
+        self.assertGreaterEqual(time.monotonic() - start_time, 5)
+        self.agent.resume()
 
     def test_discovery_goes_on_while_any_replica_lives(self):
         second, third = (self.grid.add_server(name, self.server).start() for name in "bc")

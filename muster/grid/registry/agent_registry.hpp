@@ -45,7 +45,9 @@ class agent_registry {
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
   /// See `hub::handle_serving`.
-  void handle_serving(bool is_new_grid) { hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_); }
+  void handle_serving(bool is_new_grid) {
+    hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end_, roster_.expected());
+  }
   void handle_session(const agents::session_event& happened) { hub_.handle_session(happened, ports_.strand.now()); }
   /// Publishes what the agents have reported in this turn.
   void publish();

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 #include "muster/base/event.hpp"
@@ -28,6 +29,7 @@ class roster_keeper {
   void save();
 
   [[nodiscard]] const agents::lost_agents& lost() const noexcept { return roster_.lost(); }
+  [[nodiscard]] std::set<std::string> expected() const { return roster_.expected(); }
   [[nodiscard]] const agents::roster_summary& summary() const noexcept { return summary_; }
 
  private:

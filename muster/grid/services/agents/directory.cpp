@@ -8,9 +8,6 @@
 namespace muster::agents {
 namespace {
 
-/// An agent without a session tries again at least once a second.
-constexpr duration arrival_gap_max = std::chrono::seconds{2};
-constexpr duration arrival_wait_max = std::chrono::seconds{15};
 /// Each session has its own rhythm of pings, so one cut silences them over a second.
 constexpr duration loss_gap_max = std::chrono::seconds{2};
 /// After a cut, the other machines return one by one.
@@ -51,7 +48,7 @@ result<void> directory::handle_report(const std::string& agent, versioned_report
   if (report.is_whole) note_presence(agent, known);
   show_instances(agent, std::move(report), shown);
   shown_.put(agent, std::move(shown));
-  if (is_new && awaits_agents()) quiet_at_ = std::clamp(now + arrival_gap_max, quiet_at_, wait_ends_at_);
+  if (is_new && wait_) wait_->handle_arrival(agent, now);
   return {};
 }
 
@@ -147,7 +144,7 @@ void directory::begin_grace(const std::string& agent, entry& known, instant now)
 }
 
 void directory::handle_tick(instant now) {
-  if (now >= quiet_at_) quiet_at_ = instant_never;
+  if (wait_ && now >= wait_->end()) wait_.reset();
   if (now >= cut_off_ends_at_) {
     cut_off_ends_at_ = instant_never;
     is_cut_off_ = false;
@@ -165,13 +162,9 @@ void directory::handle_tick(instant now) {
   }
 }
 
-void directory::await_agents(instant from) {
-  quiet_at_ = from + arrival_gap_max;
-  wait_ends_at_ = from + arrival_wait_max;
-}
-
 instant directory::next_deadline() const noexcept {
-  return std::min({quiet_at_, cut_off_ends_at_, deadlines_.empty() ? instant_never : deadlines_.begin()->first});
+  return std::min({wait_ ? wait_->end() : instant_never, cut_off_ends_at_,
+                   deadlines_.empty() ? instant_never : deadlines_.begin()->first});
 }
 
 machine_stamp directory::stamp_of(const std::string& agent) const {

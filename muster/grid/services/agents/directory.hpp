@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
+#include "muster/grid/services/agents/arrival_wait.hpp"
 #include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/services/agents/roster.hpp"
 
@@ -36,10 +38,8 @@ class directory {
   /// Removes the agent's instances now, if it is silent.
   void forget(const std::string& agent);
 
-  /// Begins the wait for the agents that were alive before this replica's start. All of them look for it by `from`.
-  void await_agents(instant from);
-  /// True until no further agent has arrived for a while. An answer would make proxies drop healthy instances.
-  [[nodiscard]] bool awaits_agents() const noexcept { return quiet_at_ != instant_never; }
+  void await_agents(arrival_wait wait) { wait_ = std::move(wait); }
+  [[nodiscard]] bool awaits_agents() const noexcept { return wait_.has_value(); }
 
   /// By the agents' names.
   [[nodiscard]] const catalog::named_map<catalog::hosted>& current() const noexcept { return shown_; }
@@ -88,8 +88,7 @@ class directory {
   instant last_loss_at_{};
   bool is_cut_off_{false};
   instant cut_off_ends_at_{instant_never};
-  instant quiet_at_{instant_never};
-  instant wait_ends_at_{};
+  std::optional<arrival_wait> wait_;
   std::vector<event> events_;
   std::vector<presence_change> presence_changes_;
 };

@@ -24,8 +24,8 @@ bool has_few_instances(const services::view& view) {
 
 }  // namespace
 
-void hub::handle_serving(bool is_new_grid, instant now, instant old_sessions_end) {
-  if (accepts_agents_ && !is_new_grid) directory_.await_agents(std::max(now, old_sessions_end));
+void hub::handle_serving(bool is_new_grid, instant now, instant old_sessions_end, std::set<std::string> expected) {
+  if (accepts_agents_ && !is_new_grid) directory_.await_agents({std::max(now, old_sessions_end), std::move(expected)});
 }
 
 void hub::handle_standing(bool is_outdated, instant now) {

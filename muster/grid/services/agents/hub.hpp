@@ -39,8 +39,8 @@ class hub {
       : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after, std::move(own_name)} {}
 
   /// The replica begins to serve. Agents may be on their way, unless it has just founded the grid. Until
-  /// `old_sessions_end` they may not have noticed that the replica's machine has lost power.
-  void handle_serving(bool is_new_grid, instant now, instant old_sessions_end = {});
+  /// `old_sessions_end` they may not have noticed that the replica's machine has lost power. See `arrival_wait`.
+  void handle_serving(bool is_new_grid, instant now, instant old_sessions_end, std::set<std::string> expected);
   void handle_session(const session_event& happened, instant now);
   /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }

@@ -104,6 +104,12 @@ void roster::handle_tick(std::int64_t now_ms) {
   version_ += std::erase_if(forgotten_, [&](const auto& entry) { return is_old(entry.second); });
 }
 
+std::set<std::string> roster::expected() const {
+  auto out = only_stored_;
+  std::erase_if(out, [this](const std::string& agent) { return !present_.contains(agent); });
+  return out;
+}
+
 roster_summary roster::summary() const {
   roster_summary out{.started_ms = started_ms_};
   for (const auto& agent : lost_) {

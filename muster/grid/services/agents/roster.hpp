@@ -53,6 +53,8 @@ class roster {
   void handle_tick(std::int64_t now_ms);
 
   [[nodiscard]] const lost_agents& lost() const noexcept { return lost_; }
+  /// The stored agents that were well, and of which this process has had no word.
+  [[nodiscard]] std::set<std::string> expected() const;
   [[nodiscard]] roster_summary summary() const;
   [[nodiscard]] bytes encode(std::int64_t now_ms) const;
   /// Rises with each change of the agents.

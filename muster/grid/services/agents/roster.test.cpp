@@ -21,6 +21,11 @@ TEST(a_roster, is_stored_in_format_1) {
             (bytes{1, 50, 2, 4, 'h', 'e', 'r', 'e', 0, 4, 'l', 'o', 's', 't', 20}));
 }
 
+TEST(a_roster, expects_only_the_agents_that_were_well) {
+  const roster restarted{an_hour, roster_of_two().encode(/*now_ms=*/50), /*now_ms=*/100};
+  EXPECT_EQ(restarted.expected(), std::set<std::string>{"here"});
+}
+
 TEST(a_roster, is_empty_if_its_file_is_cut_short) {
   const auto stored = roster_of_two().encode(/*now_ms=*/50);
   for (std::size_t size = 0; size != stored.size(); ++size) {

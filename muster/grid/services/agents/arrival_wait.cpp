@@ -1,0 +1,31 @@
+#include "muster/grid/services/agents/arrival_wait.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace muster::agents {
+namespace {
+
+/// An agent without a session tries again at least once a second.
+constexpr duration arrival_gap_max = std::chrono::seconds{2};
+/// A busy agent may be later than that. But the other agents wait only six seconds for a replica that starts.
+constexpr duration expected_arrival_max = std::chrono::seconds{5};
+constexpr duration arrival_wait_max = std::chrono::seconds{15};
+
+}  // namespace
+
+arrival_wait::arrival_wait(instant from, std::set<std::string> expected)
+    : from_{from}, last_arrival_{from}, expected_{std::move(expected)} {}
+
+void arrival_wait::handle_arrival(const std::string& agent, instant now) {
+  expected_.erase(agent);
+  last_arrival_ = std::max(last_arrival_, now);
+}
+
+instant arrival_wait::end() const noexcept {
+  const auto earliest = expected_.empty() ? from_ : from_ + expected_arrival_max;
+  return std::clamp(last_arrival_ + arrival_gap_max, earliest, from_ + arrival_wait_max);
+}
+
+}  // namespace muster::agents
