@@ -211,6 +211,10 @@ std::string headline_of(const config::node_settings& settings, first_contact con
   if (settings.registry) std::erase_if(contact.failures, is_own);
   const bool is_alone = settings.registry && contact.replicas.size() == 1 && contact.replicas.contains(settings.name);
   if (!contact.replicas.empty() && (!is_alone || contact.failures.empty())) {
+    if (!contact.trouble.empty()) {
+      return fmt::format("Muster agent '{}' has started, but its replica has a problem:\n  {}\n\n", settings.name,
+                         contact.trouble);
+    }
     return fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server agent" : "");
   }
   auto out = fmt::format("Muster agent '{}' {} yet, and keeps trying.\n", settings.name,

@@ -289,7 +289,9 @@ void node_process::print_ready_lines() {
 void node_process::greet() {
   if (lifetime_.ends_within(/*timeout=*/{})) return;
   if (!greeting_) return;
-  std::fputs(std::exchange(greeting_, nullptr)(driver_.contact()).c_str(), stdout);
+  auto contact = driver_.contact();
+  if (registry_) contact.trouble = registry_->trouble();
+  std::fputs(std::exchange(greeting_, nullptr)(contact).c_str(), stdout);
   std::fflush(stdout);
 }
 

@@ -201,6 +201,7 @@ class registry_process final : public daemon_process {
 
   /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
   [[nodiscard]] bool has_lost_database() const { return core_->service().current()->past.is_lost; }
+  [[nodiscard]] std::string trouble() const { return core_->service().current()->trouble; }
   [[nodiscard]] bool knows_services() const { return core_->service().current()->knows_services; }
 
   /// For an agent in this process. Call them after `open`.

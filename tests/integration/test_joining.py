@@ -1,5 +1,6 @@
 """An agent that cannot join its grid says so at its start, and says why."""
 
+import os
 import shutil
 import socket
 import unittest
@@ -15,9 +16,12 @@ class JoiningTest(unittest.TestCase):
         self.founder = self.grid.add_server("a", "--tls", self.tls).start()
 
     def assert_refused(self, agent, reason):
+        def greeting():
+            return "".join(line for line in agent.log().splitlines() if not line.startswith("time="))
         agent.start(wait=False)
-        agent.wait_for(lambda: "Muster agent '" in agent.log() and reason in agent.log(), f"says '{reason}'")
-        self.assertNotIn("' runs", agent.log())
+        agent.wait_for(lambda: "Try:" in greeting(), "has greeted")
+        self.assertIn(reason, greeting())
+        self.assertNotIn("' runs", greeting())
 
     def test_an_agent_with_the_certificate_of_another_authority_does_not_say_that_it_runs(self):
         for name, role in (("b", []), ("c", ["--server"])):
@@ -32,6 +36,13 @@ class JoiningTest(unittest.TestCase):
 
     def test_an_agent_without_tls_does_not_say_that_it_runs(self):
         self.assert_refused(self.grid.add_agent("b", self.founder), "has not joined its grid")
+
+    def test_a_server_agent_that_the_master_refuses_does_not_say_that_it_runs(self):
+        other_founder = self.grid.add_server("b", "--tls", self.grid.certificate("b", "--server")).start()
+        other_founder.stop()
+        os.remove(other_founder.log_file)
+        other_founder.servers = [self.founder]
+        self.assert_refused(other_founder, "muster replicas rejoin b")
 
     def test_a_failed_handshake_is_not_logged_at_each_attempt(self):
         without_tls = self.grid.add_server("c").start()
