@@ -89,11 +89,14 @@ if(TARGET muster)
       set(slots ${MUSTER_SLOTS_BUSY})
     endif()
     set(timeout_s 900)
-    if(subject MATCHES "^(arm|debian_13|systemd)$")
-      set(timeout_s 1800) # their first run makes Debian trees, or a whole build
+    set(cost 100)
+    # These take longest, so they start first. Some make Debian trees or a whole build in their first run.
+    if(subject MATCHES "^(arm|debian_13|released_programs|stored_data_agents|subproject|systemd|upgrade_agents|without_ice)$")
+      set(timeout_s 1800)
+      set(cost 200)
     endif()
     muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 run_module.py ${name}
-        PROPERTIES LABELS integration TIMEOUT ${timeout_s} COST 100 PROCESSORS ${slots}
+        PROPERTIES LABELS integration TIMEOUT ${timeout_s} COST ${cost} PROCESSORS ${slots}
         ENVIRONMENT "MUSTER_BINARY=$<TARGET_FILE:muster>;MUSTER_CLIENTS=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};MUSTER_SANITIZED=${MUSTER_SANITIZE};MUSTER_BUILD=${PROJECT_BINARY_DIR};MUSTER_CXX=${CMAKE_CXX_COMPILER};PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 endif()

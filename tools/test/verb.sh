@@ -133,7 +133,9 @@ verb_test() {
   export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
   export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
   export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1}
-  # Three slots for each processor. cmake/testing.cmake says how many a test takes.
+  # cmake/testing.cmake says how many slots a test takes. Most tests wait more than they work, unless they are sanitized.
+  local slots_per_processor=5
+  [[ ${presets[*]} != *san* ]] || slots_per_processor=3
   ${as_user:+tools/as-ordinary-user} tools/run-ctest ${no_skips:+--no-skips} build/test \
-    -j "$((3 * $(nproc)))" --output-on-failure --no-tests=error "${selection[@]}"
+    -j "$((slots_per_processor * $(nproc)))" --output-on-failure --no-tests=error "${selection[@]}"
 }
