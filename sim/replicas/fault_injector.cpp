@@ -71,7 +71,7 @@ void fault_injector::inject() {
          const auto& weights = self.cluster_.settings().faults;
          const node_index index = self.random_node();
          if (self.cluster_.random().below(weights.stage_fails + weights.new_endpoints) < weights.stage_fails) {
-           self.cluster_.at(index).fail_next_stage();
+           self.cluster_.at(index).set_next_stage_fails(true);
          } else {
            self.cluster_.at(index).change_endpoints();
          }

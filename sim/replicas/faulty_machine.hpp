@@ -17,7 +17,7 @@ class faulty_machine final : public replication::state_machine {
   [[nodiscard]] registry::catalog_machine& catalog() noexcept { return catalog_; }
   [[nodiscard]] const registry::catalog_machine& catalog() const noexcept { return catalog_; }
 
-  void fail_next_stage() noexcept { fails_next_ = true; }
+  void set_next_stage_fails(bool fails) noexcept { fails_next_ = fails; }
   /// From now on, accepts about one change in thirty without applying it.
   void skip_changes(prng& random) noexcept { skip_random_ = &random; }
 

@@ -219,8 +219,8 @@ void node::resume() {
   }
 }
 
-void node::fail_next_stage() {
-  if (process_) process_->state_machine.fail_next_stage();
+void node::set_next_stage_fails(bool fails) {
+  if (process_) process_->state_machine.set_next_stage_fails(fails);
 }
 
 void node::change_endpoints() {

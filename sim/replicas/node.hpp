@@ -109,7 +109,7 @@ class node {
   /// If `fails` is true, about one in three attempts to write one of the `files` fails.
   void set_files_fail(bool fails) noexcept { files_fail_ = fails; }
   /// Makes the state machine refuse the next change.
-  void fail_next_stage();
+  void set_next_stage_fails(bool fails);
   void change_endpoints();
   /// See `replica::handle_promotion`. Only the trace has the answer.
   void promote(const std::string& successor, bool force = false);

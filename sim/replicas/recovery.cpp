@@ -133,7 +133,6 @@ void recovery::check_arbiter_without_writes() {
     const auto kind = static_cast<std::size_t>(replication::event_kind::slave_dropped);
     return kind < cluster_.event_counts().size() ? cluster_.event_counts()[kind] : 0;
   };
-  check_change_succeeds();  // uses up a fault that waits for the next change
   const auto losses_before = losses();
   const duration timeout = cluster_.settings().options.takeover_timeout;
   for (node_index i = 0; i < cluster_.size(); ++i) {
@@ -170,6 +169,7 @@ void recovery::heal() {
     cluster_.at(i).storage().set_fault(disk::fault::none);
     cluster_.at(i).set_commit_time_max(milliseconds{1});
     cluster_.at(i).set_files_fail(false);
+    cluster_.at(i).set_next_stage_fails(false);
     cluster_.at(i).resume();
     cluster_.at(i).repair_clock();
   }

@@ -52,6 +52,10 @@ TEST(simulation, final_check_waits_for_the_restart_of_a_master_whose_disk_failed
 }
 
 /// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
+TEST(simulation, does_not_blame_the_arbiter_for_a_fault_that_has_waited_for_the_next_change) {
+  EXPECT_EQ(run_seed(785, {.has_arbiter = true}).violation, "");
+}
+
 class sabotaged_simulation : public ::testing::TestWithParam<sabotage> {};
 
 TEST_P(sabotaged_simulation, is_detected) {
