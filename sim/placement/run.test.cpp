@@ -8,7 +8,7 @@ namespace {
 
 std::string first_violation(sabotage defect) {
   std::string violation;
-  for (std::uint64_t seed = 1; seed <= 100 && violation.empty(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 400 && violation.empty(); ++seed) {
     violation = run_seed(seed, {static_cast<std::size_t>(defect)}).violation;
   }
   return violation;
