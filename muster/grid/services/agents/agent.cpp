@@ -134,7 +134,6 @@ void agent::receive(link_id link, to_agent message, instant now) {
 
 void agent::follow_source(instant now) {
   const bool has_changed = replicas_.advance(now);
-  note_contact(now);
   if (follows_small_grids_ && replicas_.is_grid_small()) mirror_.handle_want(std::string{everything}, now);
   if (now >= next_sweep_) {
     next_sweep_ = now + topic_sweep_interval;
@@ -152,7 +151,9 @@ void agent::follow_source(instant now) {
 
 void agent::note_contact(instant now) {
   if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
-  const bool has_source = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
+  const bool is_source_usable = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
+  // What is stale stays so until the new source has replaced it.
+  const bool has_source = is_source_usable && (has_source_ || mirror_.is_current());
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {
     std::string_view cause =
@@ -208,6 +209,7 @@ agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
   ready_.to_store = std::move(local.to_store);
   ready_.probes = std::move(local.probes);
   follow_source(now);
+  note_contact(now);
   report();
   auto calls = tunnel_.poll_ready(now);
   ready_.http_answers = std::move(calls.answers);

@@ -74,10 +74,14 @@ class an_agent : public ::testing::Test {
     core.handle_session({event_kind::data, link, "", encode(message)}, now);
     turn();
   }
-  void connect(link_id link = first_link, std::uint64_t agents_heard = 1) {
+  void meet(link_id link, std::uint64_t agents_heard = 1) {
     heard_at[link] = now;
     core.handle_session({event_kind::opened, link, "replica"}, now);
     receive(census{agents_heard, /*knows_services=*/true}, link);
+  }
+  void connect(link_id link = first_link) {
+    meet(link);
+    receive(outline_update{/*is_whole=*/true}, link);
   }
   void follow(const std::string& topic) {
     core.handle_want(topic, now);
@@ -183,7 +187,10 @@ TEST_F(an_agent, drops_an_unwanted_topic_only_while_it_has_a_source) {
   pass(std::chrono::minutes{40}, {});
   EXPECT_EQ(known->of_topic("web"), coverage::known);
   EXPECT_EQ(known->of_topic("db"), coverage::unknown);
-  pass(seconds{70}, {first_link});
+  pass(seconds{5}, {first_link});
+  receive(outline_update{/*is_whole=*/true});
+  receive(topic_update{"web", /*is_whole=*/true, {}, {{.key = "other", .record = record_of("web")}}});
+  pass(seconds{65}, {first_link});
   EXPECT_EQ(known->of_topic("web"), coverage::awaited);
   EXPECT_EQ(known->picture.services.find("web"), nullptr);
 }
@@ -202,7 +209,7 @@ TEST_F(an_agent, keeps_the_hosts_until_both_topics_that_have_them_are_dropped) {
 
 TEST_F(an_agent, follows_everything_beyond_the_limit_of_topics) {
   for (std::size_t i = 0; i < topics_max + 5; ++i) core.handle_want(std::to_string(i), now);
-  connect();
+  meet(first_link);
   const auto topics = sent<subscribe>().value().topics;
   EXPECT_EQ(topics.size(), topics_max + 1);
   EXPECT_EQ(topics.front(), everything);
@@ -218,9 +225,22 @@ TEST_F(an_agent, does_not_believe_a_replica_that_has_just_returned) {
   pass(seconds{1}, {first_link});
   receive(census{/*agents_heard=*/2, /*knows_services=*/true});
   pass(seconds{1}, {first_link});
-  EXPECT_FALSE(known->has_source);
+  EXPECT_FALSE(sent<subscribe>());
   pass(seconds{1}, {first_link});
-  EXPECT_TRUE(known->has_source && sent<subscribe>());
+  EXPECT_TRUE(sent<subscribe>());
+}
+
+TEST_F(an_agent, does_not_call_old_knowledge_fresh_before_a_new_source_has_replaced_it) {
+  connect();
+  follow("web");
+  core.handle_session({event_kind::closed, first_link}, now);
+  pass(seconds{10}, {});
+  meet(second_link);
+  pass(seconds{5}, {second_link});
+  receive(outline_update{/*is_whole=*/true}, second_link);
+  EXPECT_FALSE(known->has_source);
+  receive(topic_update{"web", /*is_whole=*/true}, second_link);
+  EXPECT_TRUE(known->has_source);
 }
 
 TEST_F(an_agent, does_not_call_a_machine_silent_while_a_replica_that_may_hear_it_starts) {
@@ -288,7 +308,7 @@ TEST_F(an_agent, does_not_let_a_call_hang_at_a_former_source_that_falls_silent) 
   connect();
   core.handle_call({.id = 1});
   turn();
-  connect(second_link, /*agents_heard=*/2);
+  meet(second_link, /*agents_heard=*/2);
   pass(seconds{6}, {first_link, second_link});
   pass(seconds{3}, {second_link});
   EXPECT_EQ(last.http_answers.at(0).second.error().code, errc::outcome_unknown);
@@ -300,7 +320,7 @@ TEST_F(an_agent, fails_no_read_while_its_only_replica_reloads) {
   turn();
   core.handle_session({event_kind::closed, first_link}, now);
   pass(seconds{1}, {});
-  connect(second_link);
+  meet(second_link);
   pass(seconds{2}, {second_link});
   ASSERT_TRUE(sent<http_call>());
   receive(http_answer{1}, second_link);
