@@ -8,7 +8,7 @@ from support.bad_network import BadNetwork
 from support.certificates import Authority
 from support.commands import muster
 from support.grid import MUSTER, PATIENCE_S, wait_until
-from support.receptionists import Cluster, members_of
+from support.receptionists import UNSUSPECTING, Cluster, members_of
 
 LASER = "B/user/laser\tmuster.echo\tup\n"
 
@@ -31,7 +31,7 @@ def script(text, *options):
 
 class OnlySeedTest(unittest.TestCase):
     def test_a_restarted_seed_does_not_say_that_a_running_service_has_no_actors(self):
-        cluster = self.enterContext(Cluster())
+        cluster = self.enterContext(Cluster(properties=UNSUSPECTING))
         seed = cluster.add("A").start(seeds=[])
         cluster.add("B").start(seeds=[seed]).register("printers", "laser")
         wait_until(lambda: seed.listing("printers")["refs"], "the printer is known")
@@ -42,7 +42,7 @@ class OnlySeedTest(unittest.TestCase):
 
 class CallersTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster())
+        self.cluster = self.enterContext(Cluster(properties=UNSUSPECTING))
         self.nodes = self.a, self.b, self.c = self.cluster.start("A", "B", "C")
         self.b.register("printers", "laser")
         for node in self.nodes:
@@ -92,7 +92,7 @@ class CallersTest(unittest.TestCase):
 
 class ForwardedPortTest(unittest.TestCase):
     def test_a_guest_needs_only_one_forwarded_port(self):
-        cluster, network = self.enterContext(Cluster()), self.enterContext(BadNetwork())
+        cluster, network = self.enterContext(Cluster(properties=UNSUSPECTING)), self.enterContext(BadNetwork())
         a, b = cluster.start("A", "B")
         guest = cluster.add("guest").start("--cluster.guest=true", seeds=[network.add(a)])
         guest.subscribe("printers")
@@ -103,7 +103,7 @@ class ForwardedPortTest(unittest.TestCase):
 
 class CertificatesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster("ssl"))
+        self.cluster = self.enterContext(Cluster("ssl", UNSUSPECTING))
         self.authority = Authority(self.cluster.directory, "shop")
         self.server = self.cluster.add("B", **self.authority.issue("B")).start()
         self.server.register("printers", "laser")

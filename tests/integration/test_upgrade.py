@@ -17,7 +17,7 @@ from support.ice_client import communicator, locator_of
 from support.members import PATIENT, Member, MemberTest, once_each
 from support.objects import wait_active_slaves
 from support.placement_test import start_serving, wait_served
-from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
+from support.receptionists import UNSUSPECTING, Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
 import test_callers as callers
 import test_routing as routing
@@ -39,7 +39,7 @@ class ClusterTest(unittest.TestCase):
     refusal_of_guests = "before 0.6.0"
 
     def setUp(self):
-        self.cluster = self.enterContext(Cluster())
+        self.cluster = self.enterContext(Cluster(properties=UNSUSPECTING))
 
     def start(self, name, program, port=None):
         """Starts a node and registers two actors. With `--keep`, the second stays registered even if it stops."""
@@ -57,7 +57,7 @@ class ClusterTest(unittest.TestCase):
         self.assertIn("A/user/of-A", muster("receptionist", "find", KEY, "--seed", new.endpoint))
 
     def test_a_derived_name_is_refused_while_an_old_member_exists(self):
-        cluster = self.enterContext(Cluster("ssl"))
+        cluster = self.enterContext(Cluster("ssl", UNSUSPECTING))
         authority = Authority(cluster.directory, "shop")
         old, new = (cluster.add(name, **authority.issue(name)) for name in "AB")
         old.program = self.released

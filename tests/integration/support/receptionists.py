@@ -26,6 +26,8 @@ QUICK = {
     "cluster.join-retry-max": "500ms",
     "cluster.receptionist.gossip-interval": "200ms",
 }
+# A test that expects each message to arrive needs this too, because one to a node that seems unreachable is dropped.
+UNSUSPECTING = {"cluster.suspicion-time": "10s"}
 
 
 class Node:
