@@ -106,10 +106,10 @@ class LocatorTest(unittest.TestCase):
         self.addCleanup(kill_with_servers, agent)
         return agent
 
-    def client_of(self, agent, **properties):
+    def client_of(self, agent, timeout_ms=CALL_TIMEOUT_MS, **properties):
         return self.enterContext(communicator(
             printed_locator(agent), Ice__Default__LocatorCacheTimeout=0, Ice__Override__CloseTimeout=100,
-            Ice__Default__InvocationTimeout=CALL_TIMEOUT_MS, **properties))
+            Ice__Default__InvocationTimeout=timeout_ms, **properties))
 
     def deploy(self, *servers, **arguments):
         """Adds an application with these servers on `n`."""
@@ -289,10 +289,12 @@ class RegistrationTest(LocatorTest):
     def test_a_flood_of_foreign_registrations_does_not_keep_a_server_from_starting(self):
         self.deploy(server("s", {"Test.StartGate": GATE}, activation="always"))
         self.wait_started("s")
+        # The agent looks for the calling process once for each connection, and later calls wait for that.
+        client = self.client_of(self.agent, timeout_ms=int(PATIENCE_S * 2000))
+        flooded = client.getDefaultLocator().getRegistry()
 
         def flood():
-            # The agent looks for the calling process once for each connection.
-            registries = [self.registry.ice_connectionId(str(number)) for number in range(100)]
+            registries = [flooded.ice_connectionId(str(number)) for number in range(100)]
             for call in [registry.setAdapterDirectProxyAsync("s.Hello", self.foreign) for registry in registries]:
                 self.assert_refused(call.result)
             for registry in registries:
@@ -300,7 +302,7 @@ class RegistrationTest(LocatorTest):
 
         with repeating(flood):
             self.open_gate("s")
-            self.assertEqual(ask(self.client, "any@s.Hello"), "s")
+            self.assertEqual(ask(client, "any@s.Hello"), "s")
 
 
 class PlainNodeTest(NodeTest):
