@@ -110,7 +110,8 @@ bool activations::try_adapter(search& pending_search, const std::string& adapter
     return false;
   }
   if (startability == locator::startability::awaited) {
-    if (shared_.now - pending_search.start_time >= shared_.settings.arrival_timeout) return false;
+    pending_search.node_first_awaited_at = std::min(pending_search.node_first_awaited_at, shared_.now);
+    if (shared_.now - pending_search.node_first_awaited_at >= shared_.settings.arrival_timeout) return false;
     // Keep waiting: the adapter's node is expected to report its servers soon, in a new session. Any earlier
     // activation ended with the node's old session, so allow a new one.
     pending_search.tried_adapters.erase(adapter);

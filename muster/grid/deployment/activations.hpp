@@ -44,6 +44,7 @@ class activations {
     std::size_t concurrency{};
     instant doubled_at{};
     instant first_active_at{instant_never};
+    instant node_first_awaited_at{instant_never};
     duration longest_start{};  ///< of the candidates that have become active during the search
     name_set tried_adapters{};
     std::vector<ticket> callers{};

@@ -130,6 +130,16 @@ TEST_F(activation, is_repeated_when_the_node_connects_again) {
   EXPECT_TRUE(answers.empty());
 }
 
+TEST_F(activation, of_a_slow_server_does_not_fail_its_callers_when_the_node_reloads) {
+  const auto caller = locate("a", {"a"});
+  pass(10s);
+  send_from(node, wire::reload_notice{});
+  pass(3s);
+  EXPECT_FALSE(answers.contains(caller));
+  connect("n", {active("a")});
+  EXPECT_TRUE(answers.contains(caller));
+}
+
 TEST_F(activation, ends_when_the_server_is_removed_or_its_node_is_silent) {
   const auto removed_server_caller = locate("a", {"a"});
   const auto silent_node_caller = locate("b", {"b"});
