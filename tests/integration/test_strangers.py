@@ -30,14 +30,17 @@ class StrangerTest(NodeTest):
             setattr(stranger, port, getattr(former, port))
         return stranger.start()
 
-    def replace_slave_by_stranger(self):
+    def add_former_slave(self):
         former = self.grid.add("former", **self.own_locator).start()
         # A running node learns a slave's locator only with its next search. A starting node searches first.
         self.node.kill()
         self.node.wait_down(self.master, former)
         self.node.start().wait_up(self.master, former)
         former.stop()
-        return self.start_stranger_at(former)
+        return former
+
+    def replace_slave_by_stranger(self):
+        return self.start_stranger_at(self.add_former_slave())
 
     def test_the_node_keeps_its_servers_while_only_a_strange_master_answers(self):
         self.replace_slave_by_stranger()
@@ -64,11 +67,14 @@ class StrangerTest(NodeTest):
         self.assertEqual(self.master.log().count("replica_passed_over"), passed_over)
 
     def test_a_stranger_at_a_former_slaves_configured_address_does_not_refuse_the_second_start(self):
-        self.replace_slave_by_stranger()
+        former = self.add_former_slave()
+        # Its present locator does not name that address, so it would forget it on meeting the stranger.
+        self.master.stop()
+        self.start_stranger_at(former)
         for _ in range(2):
-            self.master.stop()
             self.master.start(**{"Ice.Default.Locator": self.grid.locator})
-        self.master.wait_log("take that out of Ice.Default.Locator")
+            self.master.wait_log("take that out of Ice.Default.Locator")
+            self.master.stop()
 
     def test_the_node_follows_a_new_grid_at_the_endpoint_that_its_configuration_names(self):
         self.master.stop()
