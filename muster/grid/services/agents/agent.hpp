@@ -105,7 +105,7 @@ class agent {
   std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the mark that they await
   std::multimap<instant, link_id> closes_at_;         ///< the sessions that were rejected, or are unreadable
   std::string logged_rejection_;
-  bool has_source_{false};  ///< one that is heard, and is neither cut off nor outdated
+  bool has_source_{false};  ///< one that is heard, is neither cut off nor outdated, and has replaced stale data
   bool is_cut_off_{false};  ///< the last source has said so
   instant last_contact_;
   instant start_ends_at_;
