@@ -224,6 +224,19 @@ class BothGridsTest(MoveTest):
         self.stock.kill()
         self.assertEqual(self.ask("single-node2.Hello", self.master), "single-node2")
 
+    def test_a_member_that_has_stopped_with_the_stock_master_does_not_take_the_turn_of_a_moved_one(self) -> None:
+        self.begin_move()
+        self.move(self.node1)
+        locator = self.locator(self.master)
+        moved = locator.findAdapterById("member-node1.Turns").ice_getEndpoints()
+        self.assertEqual({self.ask("turns", self.master) for _ in range(2)}, {"member-node1", "member-node2"})
+        members = locator.findAdapterById("all").ice_getEndpoints()
+        self.node2.stop()
+        self.stock.kill()
+        self.assertEqual([locator.findAdapterById("turns").ice_getEndpoints() for _ in range(2)], [moved, moved])
+        # The replica cannot know that the member has stopped, so it stays where it displaces none.
+        self.assertCountEqual(map(str, locator.findAdapterById("all").ice_getEndpoints()), map(str, members))
+
 
 class RefusalTest(MoveTest):
     def test_changes_of_applications_are_refused_with_the_reason(self) -> None:

@@ -152,13 +152,12 @@ bool locator_servant::ask_icegrid(IceInternal::Incoming& incoming, const adapter
   const waiting_request asked{id, request.version, current, IceInternal::IncomingAsync::create(incoming)};
   auto on_ordered = [this, asked](const result<Ice::StringSeq>& order) {
     if (!order) return fail_dispatch(*asked.incoming, order.error());
-    find_unmoved(*options_.icegrid, service_, asked.id, *order, asked.version,
-                 [this, asked, first = *order](catalog::adapter_map found) {
-                   auto waiting = asked;
-                   waiting.preference = {first, /*excludes_others=*/true};
-                   waiting.in_icegrid = std::move(found);
-                   answer_or_activate(std::move(waiting));
-                 });
+    find_unmoved(*options_.icegrid, service_, asked.id, *order, asked.version, [this, asked](unmoved_adapters found) {
+      auto waiting = asked;
+      waiting.preference = {std::move(found.order), /*excludes_others=*/true};
+      waiting.in_icegrid = std::move(found.active);
+      answer_or_activate(std::move(waiting));
+    });
   };
   const auto filter_id = locator::resolver::filter_of(view, id);
   auto members = filter_id ? resolver_.list_members(*assumed, id, request.version, scratch_of_this_thread().random)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <set>
 #include <utility>
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/locator/requests.hpp"
@@ -30,12 +31,14 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
     bool is_active{false};  ///< here; one that must first start may fail to
   };
 
-  unmoved_search(old_grid& icegrid, registry::service& service, std::vector<member> members, std::size_t wanted,
-                 locator::encoding version, std::function<void(catalog::adapter_map)> done)
+  unmoved_search(old_grid& icegrid, registry::service& service, std::vector<std::string> order,
+                 std::vector<member> members, std::size_t wanted, locator::encoding version,
+                 std::function<void(unmoved_adapters)> done)
       : icegrid_{icegrid},
         service_{service},
         members_{std::move(members)},
         missing_{wanted},
+        found_{{}, std::move(order)},
         version_{version},
         done_{std::move(done)} {}
 
@@ -49,8 +52,11 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
       }
       awaited_ = asked.size();
     }
-    if (asked.empty()) return done_(found_);
-    const bool has_other = std::ranges::any_of(members_, &member::has_moved) || !found_.empty();
+    if (asked.empty()) {
+      std::ranges::stable_partition(found_.order, [this](const std::string& id) { return !stale_.contains(id); });
+      return done_(found_);
+    }
+    const bool has_other = std::ranges::any_of(members_, &member::has_moved) || !found_.active.empty();
     for (const auto& id : asked) ask(id, has_other ? old_grid::patience::brief : old_grid::patience::full);
   }
 
@@ -77,8 +83,12 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
     {
       const std::lock_guard lock{mutex_};
       if (reply && reply->params.has_endpoints()) {
-        found_.set(catalog::adapter::make(id, /*replica_group=*/{}, reply->params.content(), /*row_key=*/0));
-        --missing_;
+        found_.active.set(catalog::adapter::make(id, /*replica_group=*/{}, reply->params.content(), /*row_key=*/0));
+        if (answer && answer->is_stale) {
+          stale_.insert(id);
+        } else {
+          --missing_;
+        }
       }
       if (--awaited_ != 0) return;
     }
@@ -92,9 +102,10 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
   std::size_t next_{0};
   std::size_t missing_;
   std::size_t awaited_{0};
-  catalog::adapter_map found_;
+  unmoved_adapters found_;
+  std::set<std::string> stale_;
   const locator::encoding version_;
-  const std::function<void(catalog::adapter_map)> done_;
+  const std::function<void(unmoved_adapters)> done_;
 };
 
 class peer_finder final : public Ice::Object {
@@ -222,22 +233,24 @@ std::optional<locator::view> with_unmoved_startable(const locator::view& view, s
 }
 
 void find_unmoved(old_grid& icegrid, registry::service& service, std::string_view id, std::vector<std::string> order,
-                  locator::encoding version, std::function<void(catalog::adapter_map)> done) {
+                  locator::encoding version, std::function<void(unmoved_adapters)> done) {
   const auto state = service.current();
   const auto& view = state->view;
   std::vector<unmoved_search::member> members;
-  for (auto& adapter_id : order) {
+  for (const auto& adapter_id : order) {
     const auto* adapter = view.state.find_deployed_adapter(adapter_id);
     if (adapter == nullptr) continue;  // a filter may return any id
     const auto& entry = adapter->entry;
     const bool is_here = has_moved(view, entry.node);
     if (is_here && !serves_well(view.activity, entry)) continue;
-    members.push_back({std::move(adapter_id), is_here, is_here && view.activity.adapters.find(entry.id) != nullptr});
+    members.push_back({adapter_id, is_here, is_here && view.activity.adapters.find(entry.id) != nullptr});
   }
   const auto* group = view.state.find_replica_group(id);
   const int n_replicas = group != nullptr && group->is_deployed() ? group->deployment->entry.n_replicas : 0;
   const auto wanted = n_replicas == 0 ? members.size() : static_cast<std::size_t>(std::max(n_replicas, 1));
-  std::make_shared<unmoved_search>(icegrid, service, std::move(members), wanted, version, std::move(done))->advance();
+  std::make_shared<unmoved_search>(icegrid, service, std::move(order), std::move(members), wanted, version,
+                                   std::move(done))
+      ->advance();
 }
 
 std::shared_ptr<Ice::Object> with_icegrid_peers(std::shared_ptr<Ice::Object> servant, old_grid& icegrid) {

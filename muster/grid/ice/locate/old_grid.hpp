@@ -31,6 +31,7 @@ class old_grid {
   struct answer {
     bool is_ok{false};  ///< otherwise `body` is a user exception
     bytes body;
+    bool is_stale{false};  ///< IceGrid is silent, and this is what it has answered before
   };
   /// It is called once, and must not block. It gets nothing if IceGrid does not answer.
   using answer_done = std::function<void(const std::optional<answer>&)>;
@@ -54,10 +55,16 @@ class old_grid {
 /// If the adapter, or a member of the group, is on a node that has not moved: a view in which those can start.
 [[nodiscard]] std::optional<locator::view> with_unmoved_startable(const locator::view& view, std::string_view id);
 
+struct unmoved_adapters {
+  catalog::adapter_map active;
+  /// The order of the search, but with the adapters of stale answers last: they may have stopped along with IceGrid.
+  std::vector<std::string> order;
+};
+
 /// Goes through `order` until it has as many adapters as the answer for `id` needs, and asks IceGrid for those that
-/// have not moved. `done` gets the ones that are active there.
+/// have not moved.
 void find_unmoved(old_grid& icegrid, registry::service& service, std::string_view id, std::vector<std::string> order,
-                  locator::encoding version, std::function<void(catalog::adapter_map)> done);
+                  locator::encoding version, std::function<void(unmoved_adapters)> done);
 
 /// Wraps a `Locator` or a `Query`, so that IceGrid's own nodes and slaves find their master through it.
 [[nodiscard]] std::shared_ptr<Ice::Object> with_icegrid_peers(std::shared_ptr<Ice::Object> servant, old_grid& icegrid);

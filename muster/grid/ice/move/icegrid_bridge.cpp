@@ -80,11 +80,11 @@ void icegrid_bridge::call(request asked, patience wait, answer_done done) {
 
 old_grid::answer_done icegrid_bridge::with_memory(const bytes& params, const answer_done& done) {
   return [this, params, done](const std::optional<answer>& given) {
-    if (given) last_answers_[params] = *given;
+    if (given) last_answers_[params] = {.is_ok = given->is_ok, .body = given->body, .is_stale = true};
     // If IceGrid is merely slow with this request, the server is probably down.
     const auto known = last_answers_.find(params);
     const bool is_silent = silent_since_ <= strand_.now() - doubt_time;
-    done(is_silent && known != last_answers_.end() ? std::optional{known->second} : given);
+    done(!given && is_silent && known != last_answers_.end() ? std::optional{known->second} : given);
   };
 }
 
