@@ -53,7 +53,8 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
       awaited_ = asked.size();
     }
     if (asked.empty()) {
-      std::ranges::stable_partition(found_.order, [this](const std::string& id) { return !stale_.contains(id); });
+      std::stable_partition(found_.order.begin(), found_.order.end(),
+                            [this](const std::string& id) { return !stale_.contains(id); });
       return done_(found_);
     }
     const bool has_other = std::ranges::any_of(members_, &member::has_moved) || !found_.active.empty();
