@@ -78,29 +78,26 @@ double one_way_us() {
 /// The median time from a registration on one node until a subscriber on another node gets the listing.
 double register_to_listing_us() {
   std::atomic<instant> arrival_time{};
-  std::atomic<std::size_t> expected_count{0};
-  std::counting_semaphore<> arrival_signal{0};
+  // Counting the listings would not do: a node that has just joined sends one more when its listing becomes complete.
+  std::atomic<bool> is_listed{false};
   program a{"a"};
   program b{"b", {.seeds = {a.node->address()}}};
   EXPECT_TRUE(are_one_cluster(a, b));
   const auto subscriber = b.system->spawn<listing<product>>("", [&](const listing<product>& update) {
-    if (update.refs.size() != expected_count) return;
     arrival_time = os::now();
-    arrival_signal.release();
+    is_listed = !update.refs.empty();
+    is_listed.notify_one();
   });
   b.services->tell(receptionist::subscribe{product_key, subscriber});
-  arrival_signal.acquire();  // the initial, empty listing
   const auto service = a.system->spawn<product>("", [](const product&) {});
   std::vector<duration> latencies;
   for (int i = 0; i < 2000; ++i) {
-    expected_count = 1;
     const instant start_time = os::now();
     a.services->tell(receptionist::register_{product_key, service});
-    arrival_signal.acquire();
+    is_listed.wait(false);
     latencies.push_back(arrival_time.load() - start_time);
-    expected_count = 0;
     a.services->tell(receptionist::deregister{product_key, service});
-    arrival_signal.acquire();
+    is_listed.wait(true);
   }
   return median_us(latencies);
 }
