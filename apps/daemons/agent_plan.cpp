@@ -18,6 +18,7 @@
 #include "muster/grid/daemon/certificates.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
+#include "muster/grid/daemon/settings/stock_properties.hpp"
 #include "muster/grid/registry/probes/own_machine.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"

@@ -29,7 +29,7 @@ constexpr byte_view magic_and_versions{validate_header.data(), type_offset};
 constexpr std::string_view request_target = "\0\0\0\0\4node\0\0\7deliver\0\0"sv;
 /// A header, request id 1, the same object, the operation, and empty parameters.
 constexpr std::string_view visit_request = "IceP\1\0\1\0\0\0\47\0\0\0\1\0\0\0\4node\0\0\5visit\0\0\6\0\0\0\1\1"sv;
-static_assert(visit_request.size() == visit_request[size_offset]);
+static_assert(visit_request.size() == static_cast<std::size_t>(visit_request[size_offset]));
 constexpr std::size_t parameters_offset = header_bytes + request_target.size();
 /// The parameters begin with their own size and their encoding, 1.1.
 constexpr std::size_t frame_size_offset = parameters_offset + 4 + 2;

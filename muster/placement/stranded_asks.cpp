@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "muster/actor/ask.hpp"
+#include "muster/actor/kernel_state.hpp"
+
 namespace muster::placement {
 
 void stranded_asks::handle_news(const cluster::tenant_news& update, const dispatcher& source) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/grid/node/protocol/known_grid.hpp"
 #include "muster/grid/node/ready.hpp"
 #include "sim/nodes/replica.hpp"
 

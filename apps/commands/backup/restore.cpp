@@ -14,6 +14,7 @@
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/registry/database_content.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
 

@@ -12,7 +12,7 @@ namespace {
 
 /// Each letter of `ids` is a server with an adapter of that id.
 std::shared_ptr<IceGrid::ApplicationDescriptor> version_with(std::string_view ids, const std::string& exe) {
-  namespace make = sample::descriptors;
+  namespace make = descriptor::sample;
   auto out = std::make_shared<IceGrid::ApplicationDescriptor>();
   out->name = "app";
   for (const char id : ids) out->nodes["n"].servers.emplace_back(make::server({id}, {make::adapter({id})}))->exe = exe;

@@ -22,7 +22,7 @@ class application_history : public ::testing::Test {
     auto out = std::make_shared<IceGrid::ApplicationDescriptor>();
     out->name = "web";
     out->description = descriptor::run_description;
-    const auto server = sample::descriptors::server("web-${copy}", {});
+    const auto server = descriptor::sample::server("web-${copy}", {});
     server->exe = exe;
     out->serverTemplates["program"] = {server, {"copy"}, {}};
     for (int copy = 1; copy <= copies; ++copy) {

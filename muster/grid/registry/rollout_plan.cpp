@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include <IceGrid/AdminTypes.h>
+
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/registry/server_steps.hpp"

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/grid/catalog/change.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/update_policy.hpp"
 

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include <IceGrid/Descriptor.h>
+
 #include "muster/base/format.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
 

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include <IceGrid/AdminTypes.h>
+
 #include "muster/base/shell_word.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"

@@ -8,6 +8,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/base/overloaded.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
