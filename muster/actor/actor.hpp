@@ -136,6 +136,9 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// Sends `make_request(reply_to)`. Use it for a request that has no typed member `reply_to`.
   template <typename Reply, typename Target, typename MakeRequest>
   awaitable<Reply> ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout);
+  template <typename Target, actor_kernel::one_way_message<typename Target::message_type> Message,
+            deletion_reason Why = actor_kernel::no_reply>
+  void ask(const Target&, const Message&, duration = {}) = delete;  // the message has no `reply` type
   /// Starts a timer.
   awaitable<void> sleep(duration delay);
   /// Calls `function(args...)` on a thread for blocking work. `co_await` rethrows its exception. The call may outlive

@@ -125,6 +125,9 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     const trace_scope traced{trace};
     return ask(target, std::move(request), std::forward<Rest>(rest)...);
   }
+  template <typename Target, actor_kernel::one_way_message<Target> Message, typename... Rest,
+            deletion_reason Why = actor_kernel::no_reply>
+  void ask(const actor_ref<Target>&, const Message&, const Rest&...) = delete;  // the message has no `reply` type
 
   [[nodiscard]] const std::string& name() const noexcept;
   [[nodiscard]] instant now() const;

@@ -9,6 +9,7 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/request_record.hpp"
+#include "muster/base/deletion_reason.hpp"
 #include "muster/base/instant.hpp"
 
 /// There are two kinds of request. One carries a member `reply_to`. The other only names its reply, and is wrapped in
@@ -41,6 +42,12 @@ concept names_reply = !requires {
 
 template <typename T>
 concept askable = request_message<T> || names_reply<T>;
+
+/// A message that an actor of M accepts, but that has no answer.
+template <typename T, typename M>
+concept one_way_message = accepts_message<M, T> && !askable<T>;
+inline constexpr deletion_reason no_reply{
+    "this message has no reply, so it cannot be asked: add `using reply = YOUR_TYPE;` to it, or use tell"};
 
 template <typename Request>
 struct answer_to : std::type_identity<reply_of<Request>> {};

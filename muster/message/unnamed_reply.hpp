@@ -22,6 +22,17 @@ template <typename Reply>
     "docs/reference/messages.md")]] constexpr void
 reply_cannot_be_sent() noexcept {}
 
+template <typename Variant>
+[[deprecated(
+    "other nodes cannot find the actors of this key, because its std::variant has no name: before the key, write "
+    "template <> inline constexpr std::string_view muster::message_name<YOUR_VARIANT> = \"a.name\";")]] constexpr void
+variant_without_a_name() noexcept {}
+
+template <typename Variant>
+constexpr void warn_of_unnamed_variant() noexcept {
+  variant_without_a_name<Variant>();
+}
+
 template <typename Request, typename Reply>
 constexpr void warn_of_unsendable_reply() noexcept {
   reply_cannot_be_sent<Reply>();

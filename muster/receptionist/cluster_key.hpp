@@ -14,7 +14,12 @@ namespace muster {
 template <typename T>
 class cluster_key : public service_key<T> {
  public:
-  explicit cluster_key(std::string_view id) : service_key<T>{id} { message::require_sendable<T>(); }
+  explicit cluster_key(std::string_view id) : service_key<T>{id} {
+    message::require_sendable<T>();
+    if constexpr (actor_kernel::is_variant<T> && !named_message<T>) {
+      message::required_detail::warn_of_unnamed_variant<T>();
+    }
+  }
 };
 
 }  // namespace muster

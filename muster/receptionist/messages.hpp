@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/base/deletion_reason.hpp"
 #include "muster/receptionist/any_listing.hpp"
 #include "muster/receptionist/listing.hpp"
 #include "muster/receptionist/listing_sender.hpp"
@@ -73,6 +74,13 @@ template <typename T>
 inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 [[nodiscard]] const listing_sender& any_listing_sender() noexcept;
 
+/// An actor with message type M can get neither kind of listing for a key of T.
+template <typename M, typename T>
+concept refuses_listings_of =
+    !actor_kernel::accepts_message<M, listing<T>> && !actor_kernel::accepts_message<M, any_listing>;
+inline constexpr deletion_reason wrong_listener{
+    "the actor must accept muster::listing<T>, where T is the message type of the key"};
+
 // --- requests ---
 
 /// Registers a local actor under a key, so that all nodes can find it. The answer is `registered`, also for a repeated
@@ -132,6 +140,8 @@ class find {
       : key{requested_key}, reply_to{std::move(answer_to)}, kind{&sender_of<T>} {}
   find(const any_key& requested_key, actor_ref<any_listing> answer_to)
       : key{requested_key}, reply_to{std::move(answer_to)}, kind{&any_listing_sender()} {}
+  template <typename T, refuses_listings_of<T> M, deletion_reason Why = wrong_listener>
+  find(const service_key<T>&, const actor_ref<M>&) = delete;  // the actor must accept muster::listing<T>
 
   /// The answer waits until the listing `is_complete`, so give the ask a timeout. It comes earlier, and incomplete, if
   /// the node is cut off or 10,000 such requests wait.
@@ -164,6 +174,8 @@ class subscribe {
       : key{requested_key}, subscriber{std::move(listener)}, kind{&sender_of<T>} {}
   subscribe(const any_key& requested_key, actor_ref<any_listing> listener)
       : key{requested_key}, subscriber{std::move(listener)}, kind{&any_listing_sender()} {}
+  template <typename T, refuses_listings_of<T> M, deletion_reason Why = wrong_listener>
+  subscribe(const service_key<T>&, const actor_ref<M>&) = delete;  // the actor must accept muster::listing<T>
 
   any_key key;
   any_ref subscriber;

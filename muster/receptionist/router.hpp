@@ -34,6 +34,7 @@ using in_flight = std::shared_ptr<const void>;
 template <typename T, typename Derived>
 class router {
  public:
+  using message_type = T;
   using routee_type = actor_ref<T>;
   /// A routing strategy: returns an index into `refs`, which is never empty.
   using choice = std::function<std::size_t(std::span<const actor_ref<T>> refs, const T& message)>;
@@ -119,6 +120,8 @@ class router {
     start_ask(std::move(request), timeout,
               actor_kernel::callback_answer<OnReply>{derived().kernel(), std::move(on_reply)}, /*asker=*/nullptr);
   }
+  template <actor_kernel::one_way_message<T> Message, typename... Rest, deletion_reason Why = actor_kernel::no_reply>
+  void ask(const Message&, const Rest&...) const = delete;  // the message has no `reply` type
 
   /// With a trace as the first argument, the message carries that one, whatever the `current_trace()` is.
   void tell(const std::optional<trace_context>& trace, T message) const {
