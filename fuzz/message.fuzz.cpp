@@ -14,6 +14,7 @@
 #include "muster/message/remote_actor.hpp"
 #include "muster/message/test_content.hpp"
 #include "muster/message/test_sample.hpp"
+#include "muster/placement/proxy_messages.hpp"
 #include "muster/placement/status.hpp"
 
 namespace fuzz_message {
@@ -48,6 +49,8 @@ void run(const std::uint8_t* data, std::size_t size) {
   // Also decode a `sample` alone, so that its decoder gets inputs that are too short for a `nested_message`.
   (void)decode_message<sample>({data, size});
   (void)decode_message<muster::placement::status>({data, size});
+  (void)decode_message<muster::placement::proxy_request>({data, size});
+  (void)decode_message<muster::placement::proxy_status>({data, size});
   if (const auto list = decode_message<proxy_list>({data, size})) {
     for (const auto& proxy : list->proxies) {
       MUSTER_INVARIANT(proxy == nullptr, "without a communicator only null proxies decode");

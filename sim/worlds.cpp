@@ -10,6 +10,7 @@
 #include "sim/peers/run.hpp"
 #include "sim/placement/run.hpp"
 #include "sim/replicas/run.hpp"
+#include "sim/restarts/run.hpp"
 #include "sim/routing/run.hpp"
 #include "sim/services/run.hpp"
 
@@ -57,6 +58,7 @@ const std::vector<world>& worlds() {
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed},
       {"callers", "messages handled", callers::sabotage_names(), &callers::run_seed},
+      {"restarts", "messages handled", restarts::sabotage_names(), &restarts::run_seed},
       {"load", "requests answered", load::sabotage_names(), &load::run_seed},
       {"services", "requests taken", services::sabotage_names(), &services::run_seed},
       {"agents", "requests answered", agents::sabotage_names(), &agents::run_seed}};

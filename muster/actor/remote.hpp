@@ -26,6 +26,8 @@ class outbound_message {
   virtual void write(byte_writer& out) const = 0;
   /// True if it must not pass any earlier message to the same node, not even a large one for another actor.
   [[nodiscard]] virtual bool is_barrier() const { return false; }
+  /// True if a queue has accepted the message before, so that a full mailbox must not refuse it.
+  [[nodiscard]] virtual bool has_credit() const { return false; }
   /// Null unless the message is the request of an ask.
   [[nodiscard]] virtual const actor_kernel::request_record* request() const { return nullptr; }
   /// The sender's trace, or null.

@@ -22,6 +22,8 @@ class undecoded_message : public envelope {
   [[nodiscard]] virtual byte_view content() const noexcept = 0;
   /// The node that has sent or forwarded it.
   [[nodiscard]] virtual const actor_node& sender() const noexcept = 0;
+  /// Makes the message a dead letter of that node too.
+  virtual void report_undelivered() const {}
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
   virtual void decode_for(endpoint& receiver) noexcept = 0;
   /// The bytes have gone on to another node.

@@ -63,11 +63,11 @@ class arrivals::message final : public actor_kernel::undecoded_message {
         content_{reinterpret_cast<const char*>(content.data()), content.size()},
         has_credit_{has_credit} {
     queued_at = arrival;
-    if (to_->link) to_->link->count_unhandled(+1);
+    if (guests::quota* const limit = quota()) limit->charge(content_.size());
   }
 
   ~message() override {
-    if (to_->link) to_->link->count_unhandled(-1);
+    if (guests::quota* const limit = quota()) limit->release(content_.size());
     if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
     const arrivals& owner = *to_->owner;
     // Without room the ask fails at its timeout.
@@ -86,6 +86,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
   [[nodiscard]] const actor_node& sender() const noexcept override {
     return to_->link ? to_->link->settings().peer : to_->old_peer;
+  }
+  void report_undelivered() const override {
+    if (to_->link) to_->link->report_late_failure(heading(), /*asks=*/{}, delivery_failure::stopped);
   }
   void handle_passed_on() noexcept override { is_used_ = true; }
   void handle_discarded(const actor_kernel::cell&) override {
@@ -109,6 +112,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
  private:
+  [[nodiscard]] guests::quota* quota() const noexcept {
+    return to_->link ? to_->link->settings().quota.get() : nullptr;
+  }
   [[nodiscard]] links::heading heading() const noexcept {
     return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
   }

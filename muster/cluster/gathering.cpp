@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "muster/base/format.hpp"
+#include "muster/membership/seed_wait.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -11,9 +12,6 @@ namespace {
 /// How long the other seeds have after the first, and how often a late member is greeted.
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
-/// Members call a lost seed every 200 ms.
-/// If the address itself was away, their kernels ask for it only once a second (ARP).
-constexpr duration callers_time = std::chrono::milliseconds{1500};
 constexpr int transfer_factor = 5;
 
 }  // namespace
@@ -22,13 +20,13 @@ gathering::gathering(const options& settings, std::string_view own_address, inst
     : timeout_{settings.gather_timeout},
       greetings_left_{settings.gossip.push_peers_max + 1},
       first_calls_end_{now + first_calls_time},
-      callers_awaited_until_{settings.may_be_seed ? now + callers_time : now},
+      seed_wait_end_{membership::seed_wait{settings.may_be_seed, now}.end()},
       seeds_{settings.seeds} {
   drop_seed(own_address);
 }
 
-void gathering::handle_answer(std::string_view address) {
-  callers_awaited_until_ = instant::min();
+void gathering::handle_answer(std::string_view address, instant seed_wait_end) {
+  seed_wait_end_ = seed_wait_end;
   drop_seed(address);
 }
 
@@ -64,7 +62,8 @@ bool gathering::advance(gossip::replicator& registrations, instant now) {
     const auto stored = registrations.status_of(member.first.node);
     return (stored ? stored->version : gossip::version{0}) >= *member.second;
   });
-  if (now >= callers_awaited_until_ && (seeds_.empty() || now >= next_round_)) stage_ = stage::awaits_members;
+  if (now >= next_round_) seeds_.clear();
+  stage_ = now >= seed_wait_end_ && seeds_.empty() ? stage::awaits_members : stage::awaits_seeds;
   if (stage_ == stage::awaits_members && !must_wait(registrations, now)) {
     stage_ = stage::done;
     next_round_ = instant_never;
@@ -74,6 +73,7 @@ bool gathering::advance(gossip::replicator& registrations, instant now) {
     next_round_ = now + round_interval;
     for (const auto& [member, version] : members_) registrations.greet(member);
   }
+  if (seeds_.empty() && now < seed_wait_end_) next_round_ = std::min(next_round_, seed_wait_end_);
   return false;
 }
 

@@ -13,20 +13,20 @@
 
 namespace muster::cluster {
 
-/// Finds the moment at which a node that joins has the registrations of all reachable members. It does no I/O. Internal
-/// to this folder.
+/// Finds the moment at which a node has found its cluster, and has the registrations of all reachable members. Complete
+/// listings, early messages, readiness and hosting all wait for it. It does no I/O. Internal to this folder.
 ///
-///     joining -> awaits_seeds -> awaits_members -> done
+///     joining -> awaits_seeds <-> awaits_members -> done
 ///
 /// The first seed that answers may be a newcomer too, so the others get a moment to name their members. Each member
-/// greets a new peer with the version of its registrations, and the node waits until it has that version. If no seed
-/// answers, this node may be the seed of a running cluster, whose members get a moment to call it.
+/// greets a new peer with the version of its registrations, and the node waits until it has that version. It also
+/// waits for the end of its `membership::seed_wait`.
 class gathering {
  public:
   gathering(const options& settings, std::string_view own_address, instant now);
 
   /// The process at this address has sent its members.
-  void handle_answer(std::string_view address);
+  void handle_answer(std::string_view address, instant seed_wait_end);
   /// No answer is to be expected from this address.
   void drop_seed(std::string_view address);
   void handle_joined(instant now);
@@ -54,7 +54,7 @@ class gathering {
   std::size_t greetings_left_;  // gossip greets only that many members; with more, the node waits for `timeout_`
   stage stage_{stage::joining};
   instant first_calls_end_;
-  instant callers_awaited_until_;
+  instant seed_wait_end_;
   instant joined_at_{};
   instant next_round_{instant_never};
   std::vector<std::string> seeds_;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/forwarder.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/request_heading.hpp"
@@ -19,7 +20,10 @@ class mark_signal final : public actor_kernel::envelope {
  public:
   mark_signal(std::shared_ptr<peer_link> link, std::string_view path, links::progress mark)
       : link_{std::move(link)}, path_{path}, mark_{mark} {}
-  ~mark_signal() override { link_->send_notice({.path = path_, .name = link_notice::credit}, links::encode(mark_)); }
+  ~mark_signal() override {
+    if (mark_.capacity == 0 && link_->leads_to_guest()) mark_.capacity = links::pace::count_max;
+    link_->send_notice({.path = path_, .name = link_notice::credit}, links::encode(mark_));
+  }
 
   void deliver(actor_kernel::cell& to) override { mark_.capacity = to.intake().capacity(); }
   [[nodiscard]] bool waits_with_messages() const noexcept override { return true; }
@@ -134,7 +138,7 @@ class batch_delivery {
     if (name == link_notice::mark || name == link_notice::credit) {
       const auto progress = links::decode_progress(item.content);
       if (!progress) return delivery_failure::undecodable;
-      name == link_notice::mark ? queue_mark(item.to, *progress) : link_->handle_credit(item.to.path, *progress);
+      name == link_notice::mark ? queue_mark(item.to, *progress) : take_credit(item.to, *progress);
     } else if (name == link_notice::shape) {
       learn_shape(item.content);
     } else if (name == link_notice::stop) {
@@ -154,9 +158,18 @@ class batch_delivery {
     return std::nullopt;
   }
 
+  void take_credit(const links::heading& from, const links::progress& credit) const {
+    link_->handle_credit(from.path, credit);
+    const auto local = incoming_.kernel().find(from.path, any_incarnation);
+    if (auto* const proxy = dynamic_cast<forwarder*>(local.get())) proxy->handle_credit();
+  }
+
   void queue_mark(const links::heading& to, const links::progress& mark) const {
     const auto receiver = find(to);
     const auto owner = receiver ? receiver->mailbox_owner() : nullptr;
+    if (auto* const proxy = link_->leads_to_guest() && !owner ? dynamic_cast<forwarder*>(receiver.get()) : nullptr) {
+      return proxy->queue_mark(std::make_unique<mark_signal>(link_, to.path, mark));
+    }
     // The messages for a singleton or an entity may wait outside a mailbox. The sender will repeat its mark.
     if (receiver && !owner && !receiver->has_room()) return;
     auto signal = std::make_unique<mark_signal>(link_, to.path, mark);

@@ -45,21 +45,22 @@ lost_message to_lost_message(const peer_link& lossy, const links::message& item,
 // --- members ---
 
 std::shared_ptr<peer_link> make_link(const options& settings, const node_state& state, actor_ref<node_message> keeper,
-                                     const actor_node& self, const member_link& peer) {
-  const auto link = std::make_shared<peer_link>(
-      peer_link::setup{.self = self,
-                       .peer = peer.node,
-                       .address = peer.address,
-                       .cluster_key = cluster_key(settings.cluster),
-                       .held_bytes_max = settings.waiting_bytes_max,
-                       .message_bytes_max = settings.frame_bytes_max,
-                       .batch_bytes_max = incoming_frame_bytes_max(settings) + record_bytes_max,
-                       .timeout = settings.link_timeout,
-                       .clock = state.kernel.lock()->executor(),
-                       .codecs = state.codecs,
-                       .wake = [keeper = std::move(keeper)](std::shared_ptr<peer_link> woken) {
-                         keeper.tell(node_input::flush_link{std::move(woken)});
-                       }});
+                                     const actor_node& self, const member_link& peer,
+                                     std::unique_ptr<guests::quota> quota) {
+  const auto link = std::make_shared<peer_link>(peer_link::setup{
+      .self = self,
+      .peer = peer.node,
+      .address = peer.address,
+      .cluster_key = cluster_key(settings.cluster),
+      .held_bytes_max = settings.waiting_bytes_max,
+      .message_bytes_max = settings.frame_bytes_max,
+      .batch_bytes_max = incoming_frame_bytes_max(settings) + record_bytes_max,
+      .timeout = settings.link_timeout,
+      .clock = state.kernel.lock()->executor(),
+      .codecs = state.codecs,
+      .wake = [keeper = std::move(keeper)](
+                  std::shared_ptr<peer_link> woken) { keeper.tell(node_input::flush_link{std::move(woken)}); },
+      .quota = std::move(quota)});
   if (is_guest_name(self.name) || link->leads_to_guest()) link->open(/*has_records=*/true);
   if (!settings.has_links) (void)link->fall_back();
   return link;
@@ -217,7 +218,7 @@ void link_keeper::report_losses(peer_link& link) {
 
 void link_keeper::tell(const actor_address& to, std::string_view name, bytes content) {
   const auto link = state_.link_to(to.node);
-  if (link && link->send({to.path, to.incarnation.value(), name}, content, {}) == peer_link::outcome::old_peer) {
+  if (link && link->send({{to.path, to.incarnation.value(), name}, content}, {}) == peer_link::outcome::old_peer) {
     owner_.actors.tell(to, name, std::move(content));
   }
 }

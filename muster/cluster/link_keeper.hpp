@@ -16,7 +16,7 @@ namespace muster::cluster {
 /// Makes a link that wakes the actor `keeper`. Any thread may call it.
 [[nodiscard]] std::shared_ptr<peer_link> make_link(const options& settings, const node_state& state,
                                                    actor_ref<node_message> keeper, const actor_node& self,
-                                                   const member_link& peer);
+                                                   const member_link& peer, std::unique_ptr<guests::quota> quota = {});
 
 /// The part of the node's actor that looks after its links. It makes one for each member, writes their packets, keeps
 /// their time, and reports what they have lost. Internal to this folder.

@@ -59,8 +59,20 @@ class linked_nodes : public ::testing::Test {
   test_cluster cluster_;
 };
 
-TEST_F(linked_nodes, lose_no_message_when_their_connection_breaks) {
-  start();
+/// The parameter says whether A, the sender, is a guest.
+class linked_senders : public linked_nodes, public ::testing::WithParamInterface<bool> {
+ protected:
+  void SetUp() override {
+    cluster_.start("B");
+    cluster_.settings.guest = GetParam();
+    cluster_.start("A", {"B"});
+    cluster_.run(seconds{1});
+  }
+};
+INSTANTIATE_TEST_SUITE_P(with_a, linked_senders, ::testing::Bool(),
+                         [](const auto& run) { return run.param ? "guest" : "member"; });
+
+TEST_P(linked_senders, lose_no_message_when_their_connection_breaks) {
   const probe<test_message> receiver{cluster_.system("B")};
   for (std::size_t round = 0; round < 20; ++round) {
     send_numbers(from_a(receiver.ref()), 10 * round, 10 * round + 10);
@@ -73,15 +85,15 @@ TEST_F(linked_nodes, lose_no_message_when_their_connection_breaks) {
   EXPECT_EQ(letters_of_a(), 0U);
 }
 
-TEST_F(linked_nodes, report_what_may_have_arrived_when_the_receiver_becomes_unreachable_and_go_on_afterwards) {
-  start();
+TEST_P(linked_senders, report_what_may_have_arrived_when_the_receiver_becomes_unreachable_and_go_on_afterwards) {
   const probe<test_message> receiver{cluster_.system("B")};
   cluster_.network.cut_one_way("at-B", "at-A");
   send_numbers(from_a(receiver.ref()), 0, 5);
   ASSERT_TRUE(cluster_.run_until([&] { return letters_of_a() != 0; }, seconds{8}));
   EXPECT_EQ(letters_of_a(dead_letter_reason::may_have_arrived), 5U);
   cluster_.network.heal_all();
-  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.all_joined(); }, seconds{8}));
+  ASSERT_TRUE(
+      cluster_.run_until([&] { return cluster_.at("A").count(member_event_kind::reachable, "B") == 1; }, seconds{8}));
   send_numbers(from_a(receiver.ref()), 5, 10);
   cluster_.run(seconds{1});
   expect_numbers(receiver, 10);
@@ -100,8 +112,7 @@ TEST_F(linked_nodes, give_up_and_say_so_if_only_probes_get_through) {
   EXPECT_EQ(cluster_.at("A").log.values("link_timed_out", "to"), std::vector<std::string>{"B"});
 }
 
-TEST_F(linked_nodes, report_each_refusal_although_frames_are_lost) {
-  start();
+TEST_P(linked_senders, report_each_refusal_although_frames_are_lost) {
   const auto stuck = spawn_stuck(/*capacity=*/10);
   cluster_.network.link_faults.lost_percent = 15;
   for (std::size_t number = 0; number < 100; ++number) {
@@ -113,8 +124,7 @@ TEST_F(linked_nodes, report_each_refusal_although_frames_are_lost) {
   EXPECT_EQ(letters_of_a(), 90U);
 }
 
-TEST_F(linked_nodes, stop_a_sender_that_waits_for_room_and_drop_none_of_its_messages_at_a_full_mailbox) {
-  start();
+TEST_P(linked_senders, stop_a_sender_that_waits_for_room_and_drop_none_of_its_messages_at_a_full_mailbox) {
   const auto stuck = spawn_stuck(/*capacity=*/10);
   const probe<test_message> other{cluster_.system("B")};
   std::size_t sent = 0;
@@ -133,8 +143,7 @@ TEST_F(linked_nodes, stop_a_sender_that_waits_for_room_and_drop_none_of_its_mess
   EXPECT_EQ(letters_of_a(), 0U);
 }
 
-TEST_F(linked_nodes, fail_an_ask_at_once_with_the_error_of_a_local_one) {
-  start();
+TEST_P(linked_senders, fail_an_ask_at_once_with_the_error_of_a_local_one) {
   const auto full = spawn_stuck(/*capacity=*/1);
   full.tell({});
   EXPECT_EQ(failure_of_ask(full), errc::limit_exceeded);
@@ -147,8 +156,7 @@ TEST_F(linked_nodes, fail_an_ask_at_once_with_the_error_of_a_local_one) {
   EXPECT_EQ(failure_of_ask(from_a(silent.ref())), std::nullopt);
 }
 
-TEST_F(linked_nodes, let_small_messages_pass_a_large_one_but_not_the_notice_that_its_sender_has_ended) {
-  start();
+TEST_P(linked_senders, let_small_messages_pass_a_large_one_but_not_the_notice_that_its_sender_has_ended) {
   std::vector<std::string> seen;
   using seen_message = std::variant<test_message, any_ref, terminated>;
   const auto see = [&](actor_context<seen_message>& self, const seen_message& message) {
@@ -170,14 +178,13 @@ TEST_F(linked_nodes, let_small_messages_pass_a_large_one_but_not_the_notice_that
   EXPECT_EQ(seen, (std::vector<std::string>{"small", "large", "ended"}));
 }
 
-TEST_F(linked_nodes, deliver_what_an_actor_sends_as_its_system_shuts_down) {
+TEST_P(linked_senders, deliver_what_an_actor_sends_as_its_system_shuts_down) {
   struct last_words final : actor<int> {
     explicit last_words(actor_ref<test_message> to) : listener{std::move(to)} {}
     void receive(context&, int) override {}
     void on_stop(context&) override { listener.tell({std::string(500'000, 'x')}); }
     actor_ref<test_message> listener;
   };
-  start();
   const probe<test_message> receiver{cluster_.system("B")};
   cluster_.system("A").spawn<last_words>("", from_a(receiver.ref()));
   EXPECT_TRUE(cluster_.system("A").shutdown(seconds{10}));

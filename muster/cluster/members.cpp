@@ -14,4 +14,12 @@ const member* member_snapshot::find(const actor_node& node) const noexcept {
   return found != members.end() && found->node == node ? &*found : nullptr;
 }
 
+std::set<actor_node> member_snapshot::reachable_nodes() const {
+  std::set<actor_node> nodes;
+  for (const member& known : members) {
+    if (known.is_reachable) nodes.insert(known.node);
+  }
+  return nodes;
+}
+
 }  // namespace muster::cluster

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,7 @@ struct member_snapshot {
   std::string why_no_gateway{};  ///< set while its seeds refuse it or are silent
 
   [[nodiscard]] const member* find(const actor_node& node) const noexcept;
+  [[nodiscard]] std::set<actor_node> reachable_nodes() const;
 };
 
 struct member_event {

@@ -81,7 +81,10 @@ std::string_view node::why_not_ready() const {
   return current->readiness->obstacle();
 }
 
-void node::set_ready() const { readiness().meet(readiness::need::program); }
+void node::set_ready() const {
+  readiness().meet(readiness::need::program);
+  (void)state()->tell(node_input::wake_up{});
+}
 
 readiness& node::readiness() const { return *state()->readiness; }
 
@@ -247,7 +250,7 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
     return fail(std::move(spawned).error());
   }
   state->actor.with([&](auto& ref) { ref = *spawned; });
-  (void)state->tell(node_input::wake_up{});  // membership frames may have arrived before the actor existed
+  (void)state->tell(node_input::wake_up{});  // for the readiness, and for frames that came before the actor
   system.set_route(std::make_shared<route>(state));
   std::shared_ptr<node> handle = ended_node ? ended_node->handle.lock() : nullptr;
   if (handle) {

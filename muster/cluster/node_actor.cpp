@@ -152,7 +152,9 @@ void node_actor::handle(context& self, const node_input::connection_failed& inpu
 
 // --- inputs ---
 
-void node_actor::handle(context&, node_input::wake_up&) {}
+void node_actor::handle(context&, node_input::wake_up&) {
+  tenant_group_.set_holds_readiness(state_->readiness->awaits(readiness::need::program));
+}
 
 void node_actor::handle(context& self, node_input::frame_received& input) {
   unpolled_bytes_ += input.frame.size() + bytes_per_message;
@@ -176,6 +178,8 @@ void node_actor::handle(context& self, node_input::link_message& input) {
 void node_actor::handle(context& self, node_input::about_guests& input) {
   if (const auto* const wanted = std::get_if<guests::release_wanted>(&input.content)) {
     core_->actors().offer_link(wanted->member, self.now());
+  } else if (const auto* const late = std::get_if<guests::late_traffic>(&input.content)) {
+    core_->handle_link_traffic(late->received, self.now());
   }
 }
 
@@ -269,10 +273,13 @@ void node_actor::handle(context& self, const node_input::arbiter_answered& input
 }
 
 void node_actor::handle(context& self, node_input::drain& input) {
-  state_->gateway->handle_leaving();
   drain_callbacks_.push_back(std::move(input.on_done));
-  if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
-  tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
+  if (tenant_group_.delays_leave()) {
+    tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
+  } else {
+    handle(self, node_input::handed_over{});
+  }
+  state_->gateway->handle_leaving();  // the tenants must know of the leave before the guests react to it
 }
 
 void node_actor::handle(context& self, const node_input::handed_over&) {

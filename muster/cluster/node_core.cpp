@@ -75,6 +75,7 @@ result<void> node_core::start_participant(membership::incarnation incarnation, c
   options.cluster = options_.cluster;
   options.seeds = seeds;
   options.configured_seeds = options_.seeds;
+  options.may_be_seed = options_.may_be_seed;
   options.invited_by = invited_by;
   options.has_just_started = options.has_just_started && participant_ == nullptr;
   if (participant_) options.former_size = participant_->status().size_to_remember;

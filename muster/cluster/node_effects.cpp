@@ -120,7 +120,7 @@ void node_core::poll_membership(instant now) {
     for (const auto& refusal : effects.refusals) {
       log_offence("refused_to_let_join", refusal.address, refusal.message);
     }
-    for (const auto& seed : effects.answered_seeds) gathering_.handle_answer(seed->address);
+    for (const auto& [seed, wait_end] : effects.answered_seeds) gathering_.handle_answer(seed->address, wait_end);
     if (effects.joined) gathering_.handle_joined(now);
     if (effects.joined && phase_ == phase::joining) {
       set_phase(phase::joined);

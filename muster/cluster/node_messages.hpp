@@ -86,7 +86,7 @@ struct membership_received {
 };
 /// Inputs that bypass the mailbox.
 using urgent = std::variant<membership_received, connection_accepted, connection_failed>;
-/// Wakes the node to handle its urgent inputs.
+/// Wakes the node to handle its urgent inputs, or to notice that its program is ready.
 struct wake_up {
   static constexpr bool skips_dead_letter = true;
 };

@@ -52,6 +52,8 @@ std::string node::metrics() const {
   out.begin("guests", "The guests that are connected to this member.").sample({}, guests.connected);
   out.begin("guests_max", "How many guests may be connected to this member.").sample({}, guests.limit);
   out.begin("guests_refused_total", "How often this member has refused a guest.").sample({}, guests.refused);
+  out.begin("guest_backlog_bytes", "The size of the guests' messages that wait on this member.")
+      .sample({}, guests.backlog_bytes);
 
   const std::size_t own = current->counts.own_registrations.load(std::memory_order_relaxed);
   const std::size_t all = current->counts.registrations.load(std::memory_order_relaxed);

@@ -19,6 +19,8 @@ class known_node_pool;
 // The allowed range of `options::frame_bytes_max`.
 inline constexpr std::size_t frame_bytes_least = 4096;
 inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
+// The lowest value of the two limits on the backlogs of guests.
+inline constexpr std::size_t guest_backlog_bytes_least = std::size_t{1024} * 1024;
 // The allowed range of `options::arbiter_lease`.
 inline constexpr std::chrono::seconds arbiter_lease_least{1};
 inline constexpr std::chrono::hours arbiter_lease_most{1};
@@ -36,7 +38,8 @@ struct options {
   std::vector<std::string> roles{};
 
   /// The timing and limits of the membership protocol. The node overwrites the fields `name`, `incarnation`, `address`,
-  /// `cluster`, `seeds`, `meta`, `invited_by` and `has_just_started`; when it joins again, also `former_size`.
+  /// `cluster`, `seeds`, `meta`, `invited_by`, `may_be_seed` and `has_just_started`; when it joins again, also
+  /// `former_size`.
   membership::options membership;
   /// Gossip refuses a removed node for `gossip.forgotten_horizon`. The node lowers that time if it exceeds
   /// `membership.removed_horizon`, so that gossip does not refuse a node that membership has accepted again.
@@ -92,10 +95,11 @@ struct options {
   /// A node that has joined waits this long for a silent member's registrations, and five times as long for those that
   /// are on their way. Then its listings count as complete.
   duration gather_timeout{std::chrono::seconds{2}};
-  /// The node's address outlasts its process, so a running cluster may have it as a seed. If no seed answers such a
-  /// node, it waits a moment for the members' calls before its listings count as complete.
+  /// The node's address outlasts its process, so a running cluster may have it as a seed. Unless an established
+  /// member answers, such a node waits 1.5 s before it hosts actors and before its listings count as complete.
   bool may_be_seed{false};
-  /// The node is not ready until the program calls `node::set_ready`.
+  /// The node is not ready until the program calls `node::set_ready`. Until then it takes no singleton or entity from
+  /// another host.
   bool holds_readiness{false};
   /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is no member. Its name gets a
   /// random suffix. See docs/guide/guests.md.
@@ -103,6 +107,10 @@ struct options {
   /// How many guests may be connected to this member. With 0 it admits none, but its actors still answer the guests of
   /// other members.
   std::size_t guests_max{2000};
+  /// These limit the unhandled messages on this member, of each guest and of all guests. Further messages wait at their
+  /// guests.
+  std::size_t guest_backlog_bytes_max{std::size_t{32} * 1024 * 1024};
+  std::size_t guest_backlog_total_bytes_max{std::size_t{256} * 1024 * 1024};
 };
 
 /// The largest frame that a node with these options accepts.

@@ -25,7 +25,10 @@ constexpr std::size_t spare_count = 1024;
 constexpr std::size_t notice_factor = 2;
 /// After this many packets the node's actor looks at its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
-constexpr int unhandled_count_max = 256;
+/// A guest that waits for room stays within half of a member's default `guests::quota`, so that its link keeps flowing.
+constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
+/// A member of 0.6.0 stalls a guest's link beyond this many messages. Later ones always name a capacity to a guest.
+constexpr std::uint64_t old_member_capacity = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
   byte_writer payload;
@@ -44,6 +47,13 @@ void add_mark(links::sender& out, links::heading to, const std::optional<links::
   if (!mark) return;
   to.name = link_notice::mark;
   out.add({to, links::encode(*mark)}, {});
+}
+
+/// A receiver answers such a packet if it is a probe, but reports no gap. So the sender neither gives up nor resends.
+links::packet without_body(const links::packet& arrived) {
+  links::packet out{.epoch = arrived.epoch, .round = arrived.round, .oldest = arrived.oldest, .number = arrived.oldest};
+  out.wants_ack = arrived.wants_ack;
+  return out;
 }
 
 }  // namespace
@@ -68,15 +78,11 @@ peer_link::~peer_link() = default;
 
 peer_link::cores& peer_link::cores_of(shared_state& locked) const {
   if (!locked.parts) {
-    const auto width = is_guest_name(setup_.self.name) ? links::sender::width::narrow : links::sender::width::wide;
+    const auto owner = is_guest_name(setup_.self.name) ? links::sender::owner::guest : links::sender::owner::member;
     locked.parts = std::make_unique<cores>(
-        cores{{first_epoch(setup_.clock.now()), setup_.timeout, width}, links::receiver{setup_.batch_bytes_max}});
+        cores{{first_epoch(setup_.clock.now()), setup_.timeout, owner}, links::receiver{setup_.batch_bytes_max}});
   }
   return *locked.parts;
-}
-
-bool peer_link::is_behind() const noexcept {
-  return unhandled_count_.load(std::memory_order_relaxed) > unhandled_count_max;
 }
 
 bool peer_link::has_work(const shared_state& locked) noexcept {
@@ -112,9 +118,10 @@ void peer_link::announce_shape(links::sender& out, std::string_view name) const 
           {.sender = std::numeric_limits<std::uint64_t>::max()});
 }
 
-peer_link::outcome peer_link::send(const links::heading& to, byte_view content, const links::ordering& order,
-                                   byte_view record) {
-  const bool is_tell = order.kind == links::ordering::role::plain && !is_of_request(record);
+peer_link::outcome peer_link::send(links::message item, const links::ordering& order) {
+  const links::heading& to = item.to;
+  const byte_view content = item.content;
+  const bool is_tell = order.kind == links::ordering::role::plain && !is_of_request(item.record);
   return update([&](shared_state& locked) {
     if (!locked.is_reachable) return outcome::unreachable;
     if (locked.current == mode::old_peer) return outcome::old_peer;
@@ -124,10 +131,10 @@ peer_link::outcome peer_link::send(const links::heading& to, byte_view content, 
     }
     if (parts.out.is_new_name(to.name)) announce_shape(parts.out, to.name);
     links::pace* const pace = parts.paces.find(to.path);
-    parts.out.add(
-        {to, content, /*has_credit=*/pace != nullptr && pace->has_credit(), lacks_records() ? byte_view{} : record},
-        order);
-    if (pace != nullptr) add_mark(parts.out, to, pace->handle_sent(content.size()));
+    if (pace != nullptr && pace->has_credit()) item.has_credit = true;
+    if (lacks_records()) item.record = {};
+    parts.out.add(item, order);
+    if (pace != nullptr) add_mark(parts.out, to, parts.paces.handle_sent(*pace, content.size()));
     ++locked.traffic.sent;
     locked.traffic.is_sending = true;
     if (is_tell) locked.traffic.has_sent_tell = true;
@@ -161,7 +168,13 @@ peer_link::outcome peer_link::check_room(const actor_address& to) {
     }
     if (to.path.size() > links::path_bytes_max) return outcome::accepted;  // `tell` fails for another reason
     links::pace& pace = parts.paces.find_or_add(to.path);
-    if (pace.has_room()) return outcome::accepted;
+    const bool is_over_budget = parts.paces.backlog_bytes() >= guest_budget_bytes && is_guest_name(setup_.self.name);
+    if (is_over_budget ? pace.backlog_bytes() == 0 : pace.has_room()) return outcome::accepted;
+    if (is_over_budget) {
+      for (const auto& [path, mark] : parts.paces.mark_all(setup_.clock.now())) {
+        add_mark(parts.out, {path, any_incarnation.value(), {}}, mark);
+      }
+    }
     add_mark(parts.out, {to.path, to.incarnation.value(), {}}, pace.handle_waiting(setup_.clock.now()));
     return outcome::full;
   });
@@ -186,6 +199,7 @@ void peer_link::handle_packet(const links::packet& arrived, const std::function<
       open(locked, arrived.has_records);
       cores& parts = cores_of(locked);
       parts.out.handle_ack(arrived.ack, setup_.clock.now());
+      if (setup_.quota && setup_.quota->is_exhausted()) return parts.in.handle_packet(without_body(arrived));
       if (arrived.kind == links::body_kind::piece) locked.traffic.is_receiving = true;
       return parts.in.handle_packet(arrived);
     });
@@ -203,9 +217,10 @@ void peer_link::handle_packet(const links::packet& arrived, const std::function<
   });
 }
 
-void peer_link::handle_credit(std::string_view path, const links::progress& credit) {
+void peer_link::handle_credit(std::string_view path, links::progress credit) {
+  if (credit.capacity == 0 && is_guest_name(setup_.self.name)) credit.capacity = old_member_capacity;
   state_.with([&](shared_state& locked) {
-    if (links::pace* const pace = locked.parts->paces.find(path)) pace->handle_credit(credit);
+    if (links::pace* const pace = locked.parts->paces.find(path)) locked.parts->paces.handle_credit(*pace, credit);
   });
 }
 
@@ -247,7 +262,7 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
     auto next = locked.current == mode::open ? sender.poll_packet(now) : std::nullopt;
     if (!next && !receiver.must_acknowledge()) break;
     links::packet& packet = next ? *next : next.emplace(sender.empty_packet());
-    packet.ack = is_behind() ? receiver.withhold_ack() : receiver.take_ack();
+    packet.ack = receiver.take_ack();
     packet.has_records = locked.current == mode::open && !lacks_records();
     byte_writer frame;
     frame.reserve(outgoing_prefix_.size() + header_bytes + packet.body.size());
@@ -274,7 +289,7 @@ peer_link::effects peer_link::flush(instant now) {
 peer_link::effects peer_link::tick(instant now) {
   return state_.with([&](shared_state& locked) {
     cores& parts = *locked.parts;
-    if (!is_behind()) parts.in.handle_tick();
+    parts.in.handle_tick();
     const bool has_timed_out = parts.out.handle_tick(now);
     if (has_timed_out) parts.paces.clear();
     effects out = poll(locked, now);

@@ -14,6 +14,7 @@
 #include "muster/actor/actor_address.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/cluster/guests/quota.hpp"
 #include "muster/cluster/node_names.hpp"
 #include "muster/cluster/ready.hpp"
 #include "muster/cluster/transport.hpp"
@@ -45,6 +46,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     std::shared_ptr<const inbound_codecs> codecs;  ///< for the shapes; may be null
     /// Makes the node's actor call `flush`. It may do so on the calling thread.
     std::function<void(std::shared_ptr<peer_link>)> wake;
+    std::unique_ptr<guests::quota> quota{};  ///< null unless the peer is a guest
   };
   enum class outcome : std::uint8_t {
     accepted,
@@ -71,16 +73,12 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
   void set_release(peer_release known) noexcept { release_.store(known, std::memory_order_relaxed); }
 
-  [[nodiscard]] bool leads_to_guest() const noexcept { return leads_to_guest_; }
-  /// Counts a guest's messages that wait on this node. While they are many, the link acknowledges no further ones.
-  void count_unhandled(int change) noexcept {
-    if (leads_to_guest_) unhandled_count_.fetch_add(change, std::memory_order_relaxed);
-  }
+  [[nodiscard]] bool leads_to_guest() const noexcept { return setup_.quota != nullptr; }
 
   // --- senders ---
 
-  [[nodiscard]] outcome send(const links::heading& to, byte_view content, const links::ordering& order,
-                             byte_view record = {});
+  /// The message also gets credit if its receiver's pace has some.
+  [[nodiscard]] outcome send(links::message item, const links::ordering& order);
   /// For a `link_notice`. It is accepted for an unreachable peer too, and has room of its own.
   outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
   /// From the first call on, the link follows the pace of this actor. The result is `accepted` if there is room.
@@ -100,7 +98,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] std::optional<byte_view> packet_in(byte_view frame) const noexcept;
   /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
   void handle_packet(const links::packet& arrived, const std::function<delivered(byte_view batch)>& deliver);
-  void handle_credit(std::string_view path, const links::progress& credit);
+  void handle_credit(std::string_view path, links::progress credit);
   /// Only for `deliver`. Returns true if the peer's type of this name is newly found not to fit this node's.
   bool handle_shape(std::string_view name, std::string_view shape);
   [[nodiscard]] bool is_misfit(std::string_view name) const { return misfits_.contains(name); }
@@ -164,14 +162,11 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   void announce_shape(links::sender& out, std::string_view name) const;
   [[nodiscard]] cores& cores_of(shared_state& locked) const;
   [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
-  [[nodiscard]] bool is_behind() const noexcept;
   [[nodiscard]] effects poll(shared_state& locked, instant now) const;
 
   const setup setup_;
   const bytes outgoing_prefix_;  // what precedes the packet in a frame
   const bytes incoming_prefix_;
-  const bool leads_to_guest_{is_guest_name(setup_.peer.name)};
-  std::atomic<int> unhandled_count_{0};
   std::atomic<peer_release> release_{peer_release::unknown};
   old_queue old_queue_;
   std::atomic<bool> lacks_records_{false};  // written under the lock of `state_`

@@ -16,6 +16,7 @@ class readiness {
 
   void await(need awaited) noexcept { open_[static_cast<std::size_t>(awaited)] = true; }
   void meet(need met) noexcept { open_[static_cast<std::size_t>(met)] = false; }
+  [[nodiscard]] bool awaits(need asked) const noexcept { return open_[static_cast<std::size_t>(asked)]; }
 
   [[nodiscard]] static constexpr std::string_view phrase_of(need open) noexcept {
     switch (open) {
@@ -28,7 +29,7 @@ class readiness {
   /// Empty if all needs are met.
   [[nodiscard]] std::string_view obstacle() const noexcept {
     for (const need each : {need::listings, need::arbiter, need::program}) {
-      if (open_[static_cast<std::size_t>(each)]) return phrase_of(each);
+      if (awaits(each)) return phrase_of(each);
     }
     return {};
   }

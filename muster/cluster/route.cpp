@@ -126,8 +126,9 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   // An asker goes on in its own trace.
   const bytes record = encode_record(request, kind == role::answer ? nullptr : message.trace(),
                                      request != nullptr ? link->settings().clock.now() : instant{});
-  auto outcome = name == actor_kernel::unanswered_name ? link->send_notice(heading, content, order)
-                                                       : link->send(heading, content, order, record);
+  auto outcome = name == actor_kernel::unanswered_name
+                     ? link->send_notice(heading, content, order)
+                     : link->send({heading, content, message.has_credit(), record}, order);
   if (outcome == peer_link::outcome::old_peer) {
     outcome = old_route::send(*state_, link, to, name, {content.begin(), content.end()});
   }

@@ -38,6 +38,7 @@ struct tenant_news {
   std::size_t message_bytes_max{0};  ///< the limit for a message to another node
 
   std::set<actor_node> dead{};  ///< the unreachable members at whose addresses no process listens
+  bool holds_readiness{false};  ///< the program is still starting, so a signal may kill it without a graceful stop
 
   // The remaining fields are empty without an arbiter.
   /// The nodes that may be running the work, even if they are in `silenced` or are not members.
@@ -49,11 +50,18 @@ struct tenant_news {
 };
 
 /// Reports that a tenant's message was not delivered, because `node` has no actor at the tenant's path. Messages
-/// between tenants never become dead letters.
+/// between tenants never become dead letters. On a guest, it reports that the node does not know the message.
 struct tenant_absent {
   static constexpr bool skips_dead_letter = true;
 
   actor_node node;
+};
+
+/// Reports that a message for the path `TENANT/key` on another node has become a dead letter here. It was no request.
+struct tenant_lost_tell {
+  static constexpr bool skips_dead_letter = true;
+
+  std::string key;
 };
 
 /// What a tenant adds to `node::metrics`. A *slot* is the unit in which work moves between nodes.

@@ -24,6 +24,10 @@ void tenant_group::handle_connection_refused(std::string_view address) {
   }
 }
 
+void tenant_group::set_holds_readiness(bool holds_readiness) {
+  if (std::exchange(holds_readiness_, holds_readiness) != holds_readiness && !tenants_.empty()) notify_tenants();
+}
+
 void tenant_group::handle_effects(const ready& effects) {
   for (const member_event& change : effects.events) {
     if (change.kind != member_event_kind::unreachable) refusing_.erase(change.node);
@@ -34,6 +38,12 @@ void tenant_group::handle_effects(const ready& effects) {
 }
 
 bool tenant_group::handle_lost(const lost_message& message) const {
+  for (const auto& tenant : tenants_) {
+    if (message.request || !message.to.path.starts_with(tenant.path() + '/')) continue;
+    if (const auto owner = tenant.as<tenant_lost_tell>()) {
+      owner->tell({message.to.path.substr(tenant.path().size() + 1)});
+    }
+  }
   // A tenant sends to the tenants at the same path on other nodes. So the recipient's path identifies the sender.
   const auto sender = std::ranges::find(tenants_, message.to.path, &any_ref::path);
   if (sender == tenants_.end()) return false;
@@ -73,7 +83,7 @@ void tenant_group::handle_answer(const result<arbiter::record>& answer) {
 bool tenant_group::update_lease() {
   const auto previous_lease = lease_;
   const instant now = clock_.now();
-  const bool is_member = !has_ended_ && core_.phase() == phase::joined;
+  const bool is_member = !has_ended_ && core_.phase() == phase::joined && core_.view() != view_state::gathering;
   // With `keep_majority`, a majority of the current members is not enough for the lease. A cluster can shrink to one
   // node, and the other nodes could then restart as a second cluster with its own majority. So the lease also needs a
   // quorum: more votes than half the number of configured seed nodes. This node votes for itself; others vote by
@@ -109,17 +119,14 @@ void tenant_group::notify_tenants() {
                            .seed_count = core_.seed_count(),
                            .majority_delay = core_.majority_delay(),
                            .message_bytes_max = core_.settings().frame_bytes_max,
-                           .dead = std::move(dead)};
+                           .dead = std::move(dead),
+                           .holds_readiness = holds_readiness_};
   if (!arbitration_) {
     for (const auto& tenant : tenants_) tenant.tell(update);
     return;
   }
   // The tenants consent only to the claims of reachable members, so `arbitration_` must see each set that they see.
-  std::set<actor_node> reachable;
-  for (const member& known : update.members->members) {
-    if (known.is_reachable) reachable.insert(known.node);
-  }
-  arbitration_->handle_reachable(std::move(reachable));
+  arbitration_->handle_reachable(update.members->reachable_nodes());
   for (const auto& tenant : tenants_) tenant.tell(with_arbitration(update, std::string{tenant.path()}));
 }
 

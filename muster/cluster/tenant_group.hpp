@@ -37,9 +37,10 @@ class tenant_group {
   /// other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
   void handle_connection_refused(std::string_view address);
+  void set_holds_readiness(bool holds_readiness);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another;
   /// the caller must then not report it as a dead letter. If the recipient does not exist, the sending tenant gets
-  /// `tenant_absent`, provided that it accepts this message type.
+  /// `tenant_absent`, provided that it accepts this message type. It also sends `tenant_lost_tell`.
   [[nodiscard]] bool handle_lost(const lost_message& message) const;
 
   /// True if a node that wants to leave the cluster must first call `hand_over`.
@@ -85,6 +86,7 @@ class tenant_group {
   instant quorum_until_{instant::min()};
   // Sent to the tenants during `hand_over`. When they have released all their copies, its deleter calls `on_done`.
   std::weak_ptr<void> leave_guard_;
+  bool holds_readiness_{false};
   bool is_handing_over_{false};
   bool has_ended_{false};
 };

@@ -11,6 +11,7 @@ namespace {
 constexpr std::uint64_t marks_per_window = 4;
 /// The other node may drop a mark, or give up its direction of the link. So a waiting sender repeats its mark.
 constexpr duration mark_interval = std::chrono::seconds{1};
+constexpr duration mark_all_interval = std::chrono::milliseconds{20};
 constexpr std::size_t paces_max = 16'384;
 
 }  // namespace
@@ -44,6 +45,11 @@ std::optional<progress> pace::handle_waiting(instant now) noexcept {
   return marked_ = sent_;
 }
 
+std::optional<progress> pace::mark_last_message() noexcept {
+  if (marked_ == sent_ || sent_.count == 0) return std::nullopt;
+  return marked_ = sent_;
+}
+
 void pace::handle_credit(const progress& credit) noexcept {
   if (credit.pace != sent_.pace || credit.count <= handled_.count || credit.count > sent_.count ||
       credit.size_bytes > sent_.size_bytes) {
@@ -67,8 +73,31 @@ pace& pace_table::find_or_add(std::string_view path) {
     // An actor without a pace gets a new window. So forget first those that are not behind.
     boost::unordered::erase_if(paces_, [](const auto& entry) { return !entry.second.awaits_credit(); });
     if (paces_.size() > paces_max / 2) paces_.clear();
+    backlog_bytes_ = 0;
+    for (const auto& [other_path, other] : paces_) backlog_bytes_ += other.backlog_bytes();
   }
   return paces_.try_emplace(std::string{path}, ++last_number_).first->second;
+}
+
+std::optional<progress> pace_table::handle_sent(pace& target, std::size_t size_bytes) noexcept {
+  backlog_bytes_ += size_bytes + pace::overhead_bytes;
+  return target.handle_sent(size_bytes);
+}
+
+void pace_table::handle_credit(pace& target, const progress& credit) noexcept {
+  backlog_bytes_ -= target.backlog_bytes();
+  target.handle_credit(credit);
+  backlog_bytes_ += target.backlog_bytes();
+}
+
+std::vector<std::pair<std::string_view, progress>> pace_table::mark_all(instant now) {
+  std::vector<std::pair<std::string_view, progress>> marks;
+  if (now < next_marks_at_) return marks;
+  next_marks_at_ = now + mark_all_interval;
+  for (auto& [path, each] : paces_) {
+    if (const auto mark = each.mark_last_message()) marks.emplace_back(path, *mark);
+  }
+  return marks;
 }
 
 }  // namespace muster::links

@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -37,6 +39,8 @@ class pace {
   static constexpr std::uint64_t first_count_max = 1024;
   /// Room is not reserved, so this many senders that have seen it at once still have credit.
   static constexpr std::uint64_t spare_count = 64;
+  /// The memory that a waiting message needs besides its content.
+  static constexpr std::uint64_t overhead_bytes = 256;
 
   explicit pace(std::uint64_t number) noexcept : sent_{.pace = number} {}
 
@@ -46,10 +50,14 @@ class pace {
   /// See `message::has_credit`.
   [[nodiscard]] bool has_credit() const noexcept { return sent_.count < credit_end_; }
   [[nodiscard]] bool awaits_credit() const noexcept { return handled_.count < marked_.count; }
+  [[nodiscard]] std::uint64_t backlog_bytes() const noexcept {
+    return sent_.size_bytes - handled_.size_bytes + (sent_.count - handled_.count) * overhead_bytes;
+  }
 
-  /// These two return a mark if one must be sent now.
+  /// These three return a mark if one must be sent now.
   [[nodiscard]] std::optional<progress> handle_sent(std::size_t size_bytes) noexcept;
   [[nodiscard]] std::optional<progress> handle_waiting(instant now) noexcept;
+  [[nodiscard]] std::optional<progress> mark_last_message() noexcept;
   void handle_credit(const progress& credit) noexcept;
 
  private:
@@ -68,7 +76,18 @@ class pace_table {
   /// The result is valid until the next call of `find_or_add` or `clear`.
   [[nodiscard]] pace* find(std::string_view path);
   [[nodiscard]] pace& find_or_add(std::string_view path);
-  void clear() noexcept { paces_.clear(); }
+  void clear() noexcept {
+    paces_.clear();
+    backlog_bytes_ = 0;
+  }
+
+  /// These two call the functions of a pace of this table, and keep `backlog_bytes` current.
+  [[nodiscard]] std::optional<progress> handle_sent(pace& target, std::size_t size_bytes) noexcept;
+  void handle_credit(pace& target, const progress& credit) noexcept;
+  /// The sum for all paces. It includes handled messages that no mark has followed.
+  [[nodiscard]] std::uint64_t backlog_bytes() const noexcept { return backlog_bytes_; }
+  /// Returns the marks for those messages, with their paths, unless it has done so a moment ago.
+  [[nodiscard]] std::vector<std::pair<std::string_view, progress>> mark_all(instant now);
 
  private:
   struct path_hash : std::hash<std::string_view> {
@@ -77,6 +96,8 @@ class pace_table {
 
   boost::unordered_flat_map<std::string, pace, path_hash, std::equal_to<>> paces_;
   std::uint64_t last_number_{0};
+  std::uint64_t backlog_bytes_{0};
+  instant next_marks_at_{instant::min()};
 };
 
 }  // namespace muster::links

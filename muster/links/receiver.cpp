@@ -114,12 +114,6 @@ void receiver::finish_packet(const std::vector<refusal>& refusals) {
       must_acknowledge_ || current_.wants_ack || !refusals.empty() || unacknowledged_bytes_ >= unacknowledged_bytes_max;
 }
 
-acknowledgement receiver::withhold_ack() noexcept {
-  must_acknowledge_ = false;
-  if (unacknowledged_bytes_ == 0) unacknowledged_bytes_ = 1;
-  return {.epoch = epoch_};
-}
-
 acknowledgement receiver::take_ack() {
   acknowledgement out{.epoch = epoch_, .next = next_, .is_forgotten = is_forgotten_};
   for (const refusal& refused : refusals_) {

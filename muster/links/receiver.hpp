@@ -32,8 +32,6 @@ class receiver {
 
   /// For a packet that is about to be sent.
   [[nodiscard]] acknowledgement take_ack();
-  /// Instead of `take_ack`: shows only that this end is alive. The acknowledgement stays owed.
-  [[nodiscard]] acknowledgement withhold_ack() noexcept;
   /// Whether an acknowledgement is due even if there is nothing else to send.
   [[nodiscard]] bool must_acknowledge() const noexcept { return must_acknowledge_; }
   [[nodiscard]] bool owes_ack() const noexcept { return must_acknowledge_ || unacknowledged_bytes_ != 0; }

@@ -16,7 +16,7 @@ void sender::add(const message& item, const ordering& order) {
   const std::size_t bytes_before = open_.size_bytes();
   open_.add(item);
   held_bytes_ += open_.size_bytes() - bytes_before;
-  if (open_.is_full() || (width_ == width::narrow && open_.count() == narrow_batch_messages_max)) seal();
+  if (open_.is_full()) seal();
 }
 
 bool sender::is_new_name(std::string_view name) { return !names_.contains(name) && names_.emplace(name).second; }
@@ -58,9 +58,9 @@ std::optional<packet> sender::poll_packet(instant now) {
     held_packet& held = packets_[next_ - oldest_];
     held.sent_at = now;
     out.kind = held.kind;
-    out.body = held.kind == body_kind::batch ? held.whole.content : held.piece;
+    out.body = held.body();
     out.wants_ack = held.kind != body_kind::batch;  // `window_` needs the true delay
-    if (width_ == width::narrow && next_ - oldest_ >= narrow_packets_max / 2) out.wants_ack = true;
+    if (next_ == never_sent_) bytes_in_flight_ += out.body.size();
     never_sent_ = std::max(never_sent_, ++next_);
   } else if (owes_probe_ || owes_oldest_) {
     out.wants_ack = std::exchange(owes_probe_, false);
@@ -80,7 +80,7 @@ void sender::handle_not_sent(const packet& refused) noexcept {
 void sender::handle_ack(const acknowledgement& ack, instant now) {
   if (ack.epoch != epoch_ || ack.next > never_sent_) return;
   if (ack.is_forgotten) return give_up();
-  if (width_ == width::narrow && waits_since_) waits_since_ = now;  // the receiver may only be behind
+  if (owner_ == owner::guest && waits_since_) waits_since_ = now;
   auto refused = ack.refusals.begin();
   while (oldest_ < ack.next) {
     std::vector<refusal> refusals;
@@ -101,6 +101,7 @@ void sender::release_oldest(std::vector<refusal> refusals, instant now) {
   MUSTER_INVARIANT(!packets_.empty(), "an acknowledgement releases only packets that are held");
   held_packet& held = packets_.front();
   MUSTER_INVARIANT(lost_count_ + held.whole.count <= held_count_, "a message is released only once");
+  bytes_in_flight_ -= held.body().size();
   if (held.kind != body_kind::batch) window_.handle_acknowledged(held.piece.size(), now - held.sent_at, now);
   if (refusals.empty()) {
     held_bytes_ -= held.whole.content.size();
@@ -145,6 +146,7 @@ void sender::give_up() {
   MUSTER_INVARIANT(held_count_ == lost_count_, "giving up turns each held message into a loss");
   if (never_sent_ != 0) ++epoch_;
   oldest_ = next_ = never_sent_ = 0;
+  bytes_in_flight_ = 0;
   window_ = {};
   names_.clear();
   waits_since_.reset();

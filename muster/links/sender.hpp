@@ -32,15 +32,15 @@ class sender {
   /// A sender without an acknowledgement for this long asks the receiver what is missing.
   static constexpr duration probe_interval = std::chrono::milliseconds{200};
 
-  /// A narrow sender has few messages on their way, so that its receiver can slow it with `withhold_ack`.
-  enum class width : std::uint8_t { wide, narrow };
-  static constexpr std::size_t narrow_packets_max = 16;
-  static constexpr std::size_t narrow_batch_messages_max = 16;
+  /// A guest's packets pass through its gateway, which queues few bytes and drops the rest. And its receiver may take
+  /// no packets for a long time, so each acknowledgement counts as progress.
+  enum class owner : std::uint8_t { member, guest };
+  static constexpr std::size_t guest_bytes_in_flight_max = std::size_t{256} * 1024;
 
   /// `epoch` must exceed those of all earlier senders between the same two incarnations, and 0. The sender gives up
   /// after `timeout` without progress.
-  sender(std::uint64_t epoch, duration timeout, width line = width::wide) noexcept
-      : timeout_{timeout}, width_{line}, epoch_{epoch} {}
+  sender(std::uint64_t epoch, duration timeout, owner kind = owner::member) noexcept
+      : timeout_{timeout}, owner_{kind}, epoch_{epoch} {}
 
   /// The caller sets the bounds, with `held_bytes` and `held_count`.
   void add(const message& item, const ordering& order);
@@ -77,10 +77,13 @@ class sender {
     bytes piece{};
     bulk_queue::batch whole{};  ///< empty in a piece that is not the last
     instant sent_at{};
+
+    [[nodiscard]] byte_view body() const noexcept { return kind == body_kind::batch ? whole.content : piece; }
   };
 
   [[nodiscard]] bool may_send() const noexcept {
-    return next_ - oldest_ < (width_ == width::narrow ? narrow_packets_max : packets_in_flight_max);
+    if (owner_ == owner::guest && next_ == never_sent_ && bytes_in_flight_ >= guest_bytes_in_flight_max) return false;
+    return next_ - oldest_ < packets_in_flight_max;
   }
   [[nodiscard]] bool has_unsent() const noexcept { return next_ - oldest_ < packets_.size(); }
   void seal();
@@ -89,12 +92,13 @@ class sender {
   void add_loss(bulk_queue::batch lost, std::vector<refusal> refusals);
 
   duration timeout_;
-  width width_;
+  owner owner_;
   std::uint64_t epoch_;
   std::uint64_t round_{1};
-  std::uint64_t oldest_{0};      // the number of the first of `packets_`
-  std::uint64_t next_{0};        // the packet to send next
-  std::uint64_t never_sent_{0};  // the first packet that was never sent
+  std::uint64_t oldest_{0};         // the number of the first of `packets_`
+  std::uint64_t next_{0};           // the packet to send next
+  std::uint64_t never_sent_{0};     // the first packet that was never sent
+  std::size_t bytes_in_flight_{0};  // of the held packets before that one
   std::deque<held_packet> packets_;
   batch_writer open_;  // comes after `packets_`
   bulk_queue bulk_;

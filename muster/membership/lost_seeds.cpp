@@ -15,6 +15,11 @@ void lost_seeds::handle_answer(const std::string& address, std::string_view memb
   if (const auto found = seeds_.find(address); found != seeds_.end()) found->second = {std::string{member_address}};
 }
 
+void lost_seeds::handle_own_call(const std::string& address) {
+  const auto found = seeds_.find(address);
+  if (found != seeds_.end() && found->second.member_address == address) found->second = {};
+}
+
 // If a new process has the port already, it ignores the probes for the old one, which then take seconds to fail.
 void lost_seeds::handle_connection_lost(std::string_view member_address, instant now) {
   for (auto& [address, answer] : seeds_) answer.has_lost_connection |= answer.member_address == member_address;

@@ -11,8 +11,8 @@
 
 namespace muster::membership {
 
-/// Says when to call the seeds that were members. A seed that starts again knows no member, and takes itself for a
-/// cluster of one until it is called.
+/// Says when to call the seeds that are no reachable members. A seed that starts again knows no member, and takes
+/// itself for a cluster of one until it is called.
 class lost_seeds {
  public:
   /// So long may a call take up the room for pending hellos.
@@ -20,11 +20,14 @@ class lost_seeds {
 
   explicit lost_seeds(const member_table& table) : table_{table} {}
 
-  void add(const std::string& address) { seeds_.try_emplace(address); }
+  void add(const std::string& address) { seeds_.try_emplace(address, last_answer{address}); }
+  /// A call to this seed has reached the caller itself. It is not called again unless it has also led to another
+  /// member.
+  void handle_own_call(const std::string& address);
   /// The seed may be another name for `member_address`, which is empty if the answer was a refusal.
   void handle_answer(const std::string& address, std::string_view member_address);
   void handle_connection_lost(std::string_view member_address, instant now);
-  /// Call it when a member has become unreachable or has gone.
+  /// Call it when this process has joined, and when a member has become unreachable or has gone.
   void review(instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return next_call_; }
@@ -33,7 +36,7 @@ class lost_seeds {
 
  private:
   struct last_answer {
-    std::string member_address{};
+    std::string member_address{};     ///< before the first answer, the seed itself
     bool has_lost_connection{false};  ///< since then
   };
 

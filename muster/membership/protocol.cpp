@@ -29,8 +29,9 @@ participant::protocol::protocol(options options, prng& random, instant now)
       now_{now},
       // Start at a random number, so that an answer meant for a previous incarnation is unlikely to match a request.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
-      join_delay_{options_.join_retry_min},
-      silent_seeds_{.awaited_until = now + options_.silent_seed_timeout} {
+      join_retry_{.delay = options_.join_retry_min},
+      silent_seeds_{.awaited_until = now + options_.silent_seed_timeout},
+      seed_wait_{options_.may_be_seed, now} {
   table_.add(self_, claim_state::alive, /*counter=*/0, random_);
   for (auto& address : options_.seeds) {
     const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });

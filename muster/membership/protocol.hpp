@@ -20,6 +20,7 @@
 #include "muster/membership/message_codec.hpp"
 #include "muster/membership/news_queue.hpp"
 #include "muster/membership/participant.hpp"
+#include "muster/membership/seed_wait.hpp"
 #include "muster/membership/suspicion.hpp"
 
 namespace muster::membership {
@@ -134,6 +135,11 @@ class participant::protocol {
     bool is_self{false};
     bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
     bool is_configured{true};   ///< see `options::configured_seeds`
+  };
+
+  struct join_retry {
+    duration delay;
+    std::uint32_t rounds{0};
   };
 
   /// The seeds that have accepted a connection while this participant joins, and have not answered.
@@ -334,9 +340,9 @@ class participant::protocol {
   std::vector<member_ptr> challenged_;  // members that a peer's table lists as suspect or unreachable
 
   std::vector<seed> seeds_;
-  duration join_delay_;
-  std::uint32_t join_rounds_{0};
+  join_retry join_retry_;
   silent_seeds silent_seeds_;
+  seed_wait seed_wait_;
   lost_seeds lost_seeds_{table_};
   std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
   std::vector<member_ptr> former_members_;  // removed members; `try_to_heal` keeps contacting their addresses

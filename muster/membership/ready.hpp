@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "muster/base/bytes.hpp"
+#include "muster/base/instant.hpp"
 #include "muster/membership/member.hpp"
 #include "muster/membership/messages.hpp"
 #include "muster/membership/status.hpp"
@@ -62,6 +63,12 @@ struct join_refusal {
   std::string message;  ///< the problem and its remedy
 };
 
+/// A member has answered a call to join with its whole table.
+struct join_answer {
+  member_ptr member;
+  instant seed_wait_end;  ///< the end of this process's `seed_wait` after that answer
+};
+
 /// The effects for the driver to carry out, in any order. If `ended()` is true, no more effects follow.
 struct ready {
   std::vector<outgoing> messages;
@@ -72,8 +79,7 @@ struct ready {
   /// This process has joined its cluster or started a new one. Reported once.
   bool joined{false};
   std::vector<join_refusal> refusals;
-  /// The members that have answered a call to join with their whole table.
-  std::vector<member_ptr> answered_seeds;
+  std::vector<join_answer> answered_seeds;
   /// With keep_majority: whether this process *serves*, that is, may do work that only one side of a split may do. Set
   /// only on a change; a participant starts out serving.
   std::optional<bool> serves;

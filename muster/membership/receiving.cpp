@@ -31,6 +31,7 @@ void participant::protocol::receive(const message& message) {
     if (const auto* hello_body = std::get_if<hello>(&message.body)) {
       if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
         silent_seeds_.addresses.erase(pending->second.address);
+        lost_seeds_.handle_own_call(pending->second.address);
         for (seed& seed : seeds_) {
           seed.leads_to_self = seed.leads_to_self || seed.address == pending->second.address;
         }
@@ -89,6 +90,11 @@ void participant::protocol::receive_from_non_member(const message& message) {
       return;
     }
     handle_hello(message, *hello_body);
+    // The caller may have lost this seed. Its table then names the running cluster, and ends the wait.
+    if (hello_body->purpose != hello_purpose::compare || now_with_pauses_ >= seed_wait_.end()) return;
+    if (const slot caller = table_.find(message.from.name, message.from.incarnation); caller != none) {
+      send_hello(table_.at(caller).member, /*address=*/{}, hello_purpose::join);
+    }
   } else if (const auto* rejection = std::get_if<refused>(&message.body)) {
     handle_refused(*rejection);
   } else if (const auto* peer_digest = std::get_if<digest>(&message.body);

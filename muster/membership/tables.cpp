@@ -52,9 +52,9 @@ void participant::protocol::join_seeds() {
   next_join_ = instant_never;
   if (!options_.invited_by.empty() && phase_ == phase::joining) {
     send_hello(nullptr, options_.invited_by, hello_purpose::join);
-    if (join_rounds_ == 0) {  // the first round asks only the member that invited us
-      ++join_rounds_;
-      next_join_ = now_ + join_delay_;
+    if (join_retry_.rounds == 0) {  // the first round asks only the member that invited us
+      ++join_retry_.rounds;
+      next_join_ = now_ + join_retry_.delay;
       return;
     }
   }
@@ -69,14 +69,14 @@ void participant::protocol::join_seeds() {
   // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
   // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
   const bool awaits_seed = may_start_cluster && !silent_seeds_.addresses.empty() && now_ < silent_seeds_.awaited_until;
-  if (!has_asked_seed || (may_start_cluster && join_rounds_ > 0 && !awaits_seed)) {
+  if (!has_asked_seed || (may_start_cluster && join_retry_.rounds > 0 && !awaits_seed)) {
     mark_joined();
     if (!has_asked_seed) return;
   }
-  ++join_rounds_;
+  ++join_retry_.rounds;
   if (phase_ == phase::joining) {
-    next_join_ = now_ + jittered(join_delay_);
-    if (!awaits_seed) join_delay_ = std::min(options_.join_retry_max, 2 * join_delay_);
+    next_join_ = now_ + jittered(join_retry_.delay);
+    if (!awaits_seed) join_retry_.delay = std::min(options_.join_retry_max, 2 * join_retry_.delay);
   }
 }
 
@@ -87,10 +87,10 @@ void participant::protocol::handle_connection_accepted(std::string_view address,
 
 void participant::protocol::mark_joined() {
   if (phase_ != phase::joining) return;
-  // `try_to_heal` keeps trying the seeds that have not answered.
   phase_ = phase::joined;
   next_join_ = instant_never;
   out_.joined = true;
+  lost_seeds_.review(now_);
 }
 
 duration participant::protocol::short_sync_interval() const {
@@ -290,7 +290,10 @@ void participant::protocol::handle_records(const message& message, const records
     // The received table may lack members that joined at the same moment, so compare tables soon.
     next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
   }
-  if (is_join && part.is_last) out_.answered_seeds.push_back(sender);
+  if (is_join && part.is_last) {
+    seed_wait_.handle_answer(part.table, now_with_pauses_);
+    out_.answered_seeds.push_back({sender, seed_wait_.end()});
+  }
   if (part.bucket_count != 0) {  // the sender asks for some buckets of our table in return
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {
@@ -337,6 +340,7 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
            .ttl_s = static_cast<std::uint32_t>(ttl_s)});
     }
   });
+  if (const auto mark = seed_wait_.mark(now_with_pauses_)) put(*mark);
   part.is_last = true;
   if (wants_reply) {
     part.bucket_count = static_cast<std::uint8_t>(bucket_count);

@@ -9,13 +9,13 @@ namespace muster::placement {
 
 void dispatcher::add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded) {
   item->grant_credit();
-  ++locked.backlog_count;
+  ++locked.exempt_count;
   locked.backlogs.try_emplace(std::string{to.key()}, backlog{&to})
       .first->second.messages.push_back({.to = &to,
                                          .item = std::move(item),
                                          .encoded = std::move(encoded),
                                          .deadline = instant_never,
-                                         .is_of_backlog = true});
+                                         .is_exempt = true});
 }
 
 dispatcher::attempt dispatcher::deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,

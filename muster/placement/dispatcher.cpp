@@ -14,11 +14,15 @@ using tenure = local_actors::tenure;
 
 std::uint8_t depth_of(const erased_message& item) noexcept { return item.request ? item.request->depth : 0; }
 
+/// Its sender must learn of a failure before this node has left.
+bool has_waiting_sender(const erased_message& item) noexcept { return item.request || item.is_from_guest(); }
+
 class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:
   encoded_message(const erased_message& item, byte_view content) noexcept : item_{item}, content_{content} {}
   [[nodiscard]] std::string_view name() const override { return item_.type()->name; }
   void write(byte_writer& into) const override { into.raw(content_); }
+  [[nodiscard]] bool has_credit() const override { return item_.has_credit(); }
   [[nodiscard]] const actor_kernel::request_record* request() const override { return item_.request.get(); }
   [[nodiscard]] const actor_kernel::shared_trace* trace() const override { return item_.trace.get(); }
   [[nodiscard]] std::optional<byte_view> encoded() const override { return content_; }
@@ -65,10 +69,11 @@ std::size_t dispatcher::actor_count() const {
 }
 
 std::size_t dispatcher::waiting_count() const {
-  return state_.with([](const state& locked) { return locked.waiting_count + locked.backlog_count; });
+  return state_.with([](const state& locked) { return locked.waiting_count + locked.exempt_count; });
 }
 
-std::vector<std::uint64_t> dispatcher::asks_at(const actor_node& host) const {
+std::vector<std::uint64_t> dispatcher::sent_asks(
+    const std::function<bool(const route_table&, key_hash)>& matches) const {
   const auto asks = setup_.kernel->find_asks([prefix = setup_.path + '/'](const actor_kernel::pending_ask& ask) {
     return ask.target() != nullptr && !ask.target()->is_remote() && ask.target()->stands_for_key() &&
            ask.target()->path().starts_with(prefix);
@@ -81,9 +86,9 @@ std::vector<std::uint64_t> dispatcher::asks_at(const actor_node& host) const {
     }
     for (const auto& ask : asks) {
       const auto& to = static_cast<const key_endpoint&>(*ask->target());
-      const auto kept_by = locked.table.keeper_of(to.hashed_key());
-      const actor_node* const node = kept_by ? kept_by->node : locked.table.remote_owner(to.slot());
-      if (node != nullptr && *node == host && !unsent.contains(&ask->record())) numbers.push_back(ask->record().ask);
+      if (matches(locked.table, to.hashed_key()) && !unsent.contains(&ask->record())) {
+        numbers.push_back(ask->record().ask);
+      }
     }
   });
   return numbers;
@@ -91,8 +96,15 @@ std::vector<std::uint64_t> dispatcher::asks_at(const actor_node& host) const {
 
 bool dispatcher::has_room(const key_endpoint& to) const {
   return state_.with([&](const state& locked) {
-    // Messages wait for a reason that more messages would not remove, so the sender should pause.
-    if (locked.waiting.contains(to.key()) || !can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
+    if (!can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
+    if (const auto queue = locked.waiting.find(to.key()); queue != locked.waiting.end()) {
+      // Messages wait for a reason that more messages would not remove, so the sender should pause. But guests may keep
+      // a queue filled for ever, so this node's own senders get a share of that.
+      constexpr std::size_t share_divisor = 8;
+      return queue->second.front().item->is_from_guest() && locked.is_paced(to) &&
+             locked.waiting_count <= setup_.options.waiting_max / share_divisor &&
+             locked.waiting_bytes <= setup_.options.waiting_bytes_max / share_divisor;
+    }
     if (locked.table.keeper_of(to.hashed_key())) return false;
     if (locked.table.local()[to.slot()]) {
       const auto actor = locked.actors->find(to);
@@ -113,7 +125,7 @@ cluster::tenant_figures dispatcher::figures() const {
     return cluster::tenant_figures{.kind = setup_.kind == layout::singleton ? "singleton" : "entities",
                                    .name = setup_.name,
                                    .actors = locked.actors ? locked.actors->size() : 0,
-                                   .waiting_messages = locked.waiting_count + locked.backlog_count,
+                                   .waiting_messages = locked.waiting_count + locked.exempt_count,
                                    .slots_gained = locked.slots_gained,
                                    .slots_lost = locked.slots_lost,
                                    .destroyed_coroutines = locked.actors ? locked.actors->lost_coroutines() : 0};
@@ -122,7 +134,8 @@ cluster::tenant_figures dispatcher::figures() const {
 
 // --- messages ---
 
-std::optional<tell_outcome> dispatcher::try_deliver(const key_endpoint& to, actor_kernel::envelope& item) {
+std::optional<tell_outcome> dispatcher::try_deliver(const key_endpoint& to, actor_kernel::undecoded_message& item) {
+  if (!has_guest_traffic_ && cluster::is_guest_name(item.sender().name)) has_guest_traffic_ = true;
   return state_.with([&](state& locked) {
     return locked.is_direct(to) ? locked.actors->deliver(to, item, tenure::stays) : std::nullopt;
   });
@@ -158,7 +171,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
 
 tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item, bytes& encoded,
                                        message_queue& finished) const {
-  if (locked.is_closed || (item->request && locked.is_hopeless(to))) return tell_outcome::stopped;
+  if (locked.is_closed || (has_waiting_sender(*item) && locked.is_hopeless(to))) return tell_outcome::stopped;
   const auto host = locked.table.keeper_of(to.hashed_key());
   const bool is_local = locked.table.local()[to.slot()];
   if (host && host->node != nullptr && item->sender() != nullptr && *item->sender() == *host->node) {
@@ -176,21 +189,23 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
   }
   // Accepted work must be able to end. The coroutines that wait for its asks bound their number.
   const bool is_nested = depth_of(*item) != 0;
-  if (!item->has_credit() && !is_nested && !can_wait(locked, to.key(), encoded.size())) {
+  const bool is_exempt = item->is_from_guest();
+  if (!item->has_credit() && !is_nested && !is_exempt && !can_wait(locked, to.key(), encoded.size())) {
     setup_.record_refusal(request_outcome::mailbox_full);
     return tell_outcome::full;
   }
   if (may_expire(*item)) item->request->mark_waiting();
   item->grant_credit();
-  ++locked.waiting_count;
-  locked.waiting_bytes += encoded.size();
+  ++(is_exempt ? locked.exempt_count : locked.waiting_count);
+  if (!is_exempt) locked.waiting_bytes += encoded.size();
   const instant deadline =
       actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
   const std::uint64_t sender = item->is_forwarded() ? other_nodes : actor_kernel::cell::running_here().value();
   // A singleton's messages wait because it does not run, perhaps because it cannot start here.
   const bool was_local = host ? is_needed_here : is_local && setup_.kind == layout::entities;
   const auto queue = locked.waiting.try_emplace(std::string{to.key()}).first;
-  queue->second.push_back({&to, std::move(item), std::move(encoded), deadline, sender, was_local});
+  queue->second.push_back(
+      {&to, std::move(item), std::move(encoded), deadline, sender, was_local, /*failure=*/{}, is_exempt});
   if (host && is_needed(*host, queue->second.back())) flush_needed(locked, *host, queue->second, finished);
   if (queue->second.empty()) locked.waiting.erase(queue);
   return tell_outcome::accepted;
@@ -231,6 +246,7 @@ dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& no
   const auto outcome = cluster_route->tell(locked.recipient, encoded_message{item, encoded});
   if (outcome) {
     item.handle_sent();
+    if (locked.told_slots && !item.request) locked.told_slots->set(slot_of(setup_.kind, key));
     return tell_outcome::accepted;
   }
   if (outcome.error().code == errc::invalid_argument) return tell_outcome::too_large;
@@ -245,9 +261,7 @@ dispatcher::attempt dispatcher::try_send(state& locked, const key_endpoint& to, 
   if (locked.table.local()[to.slot()]) return deliver(locked, to, item, tenure::stays);
   const actor_node* const owner = locked.table.remote_owner(to.slot());
   if (owner == nullptr) return std::nullopt;
-  // The question starts a pace, which gives a message that has waited credit for a bounded mailbox. And a guest, which
-  // must not flood the owner, slows down while its messages wait here.
-  if (item->is_from_guest() || (item->has_credit() && setup_.options.actors.mailbox.capacity != 0)) {
+  if (item->is_from_guest() && locked.paces_guests) {
     const auto cluster_route = setup_.kernel->route();
     if (cluster_route && !cluster_route->has_room({*owner, to.path(), any_incarnation})) return std::nullopt;
   }
@@ -257,9 +271,29 @@ dispatcher::attempt dispatcher::try_send(state& locked, const key_endpoint& to, 
 void dispatcher::finish(state& locked, message_queue& queue, message_queue::iterator done, tell_outcome outcome,
                         message_queue& finished) {
   if (outcome != tell_outcome::accepted && !done->failure) done->failure = actor_kernel::reason_of(outcome);
-  --(done->is_of_backlog ? locked.backlog_count : locked.waiting_count);
-  if (!done->is_of_backlog) locked.waiting_bytes -= done->encoded.size();
+  --(done->is_exempt ? locked.exempt_count : locked.waiting_count);
+  if (!done->is_exempt) locked.waiting_bytes -= done->encoded.size();
   finished.splice(finished.end(), queue, done);
+}
+
+bool dispatcher::try_finish_first(state& locked, message_queue& queue, message_queue& finished) const {
+  const instant now = setup_.kernel->executor().now();
+  waiting_message& first = queue.front();
+  attempt outcome;
+  if (may_expire(*first.item) && now >= first.item->request->time.deadline) {
+    first.failure = dead_letter_reason::expired;
+  } else {
+    outcome = first.was_local && locked.table.is_leaving(first.to->hashed_key())
+                  ? deliver_to_leaving(locked, *first.to, first.item, first.encoded)
+                  : try_send(locked, *first.to, first.item, first.encoded);
+    // A member's message would be in the mailbox by now, where it may wait for any time.
+    if (!outcome && first.item->is_from_guest() && locked.table.remote_owner(first.to->slot()) != nullptr) {
+      first.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
+    }
+    if (!outcome && !locked.is_closed && now < first.deadline) return false;
+  }
+  finish(locked, queue, queue.begin(), outcome.value_or(tell_outcome::unreachable), finished);
+  return true;
 }
 
 void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
@@ -269,18 +303,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
     for (waiting_message& entry : queue)
       entry.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
   }
-  while (!queue.empty()) {
-    waiting_message& first = queue.front();
-    attempt outcome;
-    if (may_expire(*first.item) && now >= first.item->request->time.deadline) {
-      first.failure = dead_letter_reason::expired;
-    } else {
-      outcome = first.was_local && locked.table.is_leaving(first.to->hashed_key())
-                    ? deliver_to_leaving(locked, *first.to, first.item, first.encoded)
-                    : try_send(locked, *first.to, first.item, first.encoded);
-      if (!outcome && !locked.is_closed && now < first.deadline) break;
-    }
-    finish(locked, queue, queue.begin(), outcome.value_or(tell_outcome::unreachable), finished);
+  while (!queue.empty() && try_finish_first(locked, queue, finished)) {
   }
   if (queue.empty()) return;
   const key_endpoint& to = *queue.front().to;
@@ -288,7 +311,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   if (!locked.is_hopeless(to)) return;
   for (auto next = queue.begin(); next != queue.end();) {
     const auto entry = next++;
-    if (entry->item->request) finish(locked, queue, entry, tell_outcome::stopped, finished);
+    if (has_waiting_sender(*entry->item)) finish(locked, queue, entry, tell_outcome::stopped, finished);
   }
 }
 
@@ -324,7 +347,9 @@ void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& 
 void dispatcher::reject_refused(const message_queue& finished) const {
   for (const waiting_message& entry : finished) {
     if (entry.failure == dead_letter_reason::expired) setup_.record_refusal(request_outcome::expired);
-    if (entry.failure) entry.to->reject(*entry.item, *entry.failure);
+    if (!entry.failure) continue;
+    entry.to->reject(*entry.item, *entry.failure);
+    if (entry.item->is_from_guest() && !entry.item->request) entry.item->report_undelivered();
   }
 }
 

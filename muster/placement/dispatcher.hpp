@@ -4,10 +4,12 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,18 +63,35 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Gives the message to the key's local actor, which owns it if the outcome is `accepted`. Returns nullopt if it must
   /// go through `send`.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_deliver(const key_endpoint& to,
-                                                                      actor_kernel::envelope& item);
+                                                                      actor_kernel::undecoded_message& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
-  /// This node's open asks whose requests have gone to the actors on `host`.
-  [[nodiscard]] std::vector<std::uint64_t> asks_at(const actor_node& host) const;
+  /// This node's open asks whose requests have left the queue, and whose keys match. `matches` runs under the lock.
+  [[nodiscard]] std::vector<std::uint64_t> sent_asks(
+      const std::function<bool(const route_table&, key_hash)>& matches) const;
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
   /// The actor of this node whose mailbox takes the key's messages now, or null.
   [[nodiscard]] actor_kernel::endpoint_ptr local_actor(const key_endpoint& to) const;
   [[nodiscard]] cluster::tenant_figures figures() const;
 
-  // --- from `region_actor` only ---
+  // --- for the messages of guests (guest_queues.cpp) ---
+
+  /// Destroys the mark when the messages that wait for this key now have left the queue.
+  void queue_mark(std::string_view key, std::unique_ptr<actor_kernel::envelope> mark);
+  /// Like `flush`, for the guests' messages at the front of one key's queue. Unlike others, they run no user code.
+  void flush_key(std::string_view key);
+  /// Normally the messages of guests wait here until their actor has room, so that no guest can flood another node.
+  void set_paces_guests(bool paces_guests);
+  /// Forwards the messages of these guests regardless of that. Returns those guests that have no message left here.
+  [[nodiscard]] std::set<actor_node> release_guests(const std::set<actor_node>& guests);
+  /// Whether a guest's message has arrived since the last call.
+  bool take_guest_traffic() noexcept { return has_guest_traffic_.exchange(false); }
+  /// On a guest: the slots for which a message that is no request has left since the last call. The first call starts
+  /// the recording.
+  slot_set take_told_slots();
+
+  // --- from the region's actor only ---
 
   /// Prepares to run actors on this node. `factory` creates them, and `region` is told when one has ended.
   void host(actor_factory factory, actor_ref<actor_ended> region);
@@ -108,7 +127,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::uint64_t sender{0};                      ///< an actor, or `other_nodes`; 0 for all threads
     bool was_local{false};                        ///< it was meant for this node's actor when it was queued
     std::optional<dead_letter_reason> failure{};  ///< set if it has left the queue without being sent
-    bool is_of_backlog{false};                    ///< no limit counts it, because a mailbox has accepted it
+    bool is_exempt{false};  ///< from the limits: it is of a backlog, or its guest's quota counts it
+    std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};  ///< see `queue_mark`
   };
   using message_queue = std::list<waiting_message>;
 
@@ -127,18 +147,22 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::map<std::string, message_queue, std::less<>> waiting;
     /// Those that this node sends or receives. An empty one says that the key's actor must not start here again.
     std::map<std::string, backlog, std::less<>> backlogs;
-    std::size_t backlog_count{0};  ///< of messages, also of those that are in `waiting` by now
+    std::size_t exempt_count{0};  ///< the messages in `backlogs`, and the exempt ones in `waiting`
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};
     std::uint64_t slots_gained{0};
     std::uint64_t slots_lost{0};
+    std::optional<slot_set> told_slots;  ///< see `take_told_slots`
     refusal refuses{refusal::none};
+    bool paces_guests{true};
     bool is_closed{false};
 
     /// True if new messages for the key go straight to its actor on this node.
     [[nodiscard]] bool is_direct(const key_endpoint& to) const;
     /// True if requests for the key are refused because no actor will take them before this node has left.
     [[nodiscard]] bool is_hopeless(const key_endpoint& to) const;
+    /// True if a guest's message for the key needs only the credit of another node.
+    [[nodiscard]] bool is_paced(const key_endpoint& to) const;
   };
 
   [[nodiscard]] bool is_valid(std::string_view key) const noexcept;
@@ -159,6 +183,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] attempt try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                  byte_view encoded) const;
 
+  /// Returns false if the first message must go on waiting.
+  [[nodiscard]] bool try_finish_first(state& locked, message_queue& queue, message_queue& finished) const;
   /// Sends or expires the messages of `queue` that need not wait any more. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
   /// The same for the asks that the actor of a kept key needs.
@@ -182,6 +208,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   actor_kernel::guarded<state> state_;
   /// Only a hint, which spares a message for another node one use of the lock.
   std::array<std::atomic<bool>, slots_max> may_be_local_{};
+  std::atomic<bool> has_guest_traffic_{true};  // while this is true, no sender's name is examined
 };
 
 }  // namespace muster::placement

@@ -33,6 +33,8 @@ class erased_message : public actor_kernel::envelope {
   }
   /// True if it has come from another member, which has routed it. A guest's messages count as this node's own.
   [[nodiscard]] bool is_forwarded() const noexcept { return sender() != nullptr && !is_from_guest(); }
+  /// See `undecoded_message::report_undelivered`.
+  virtual void report_undelivered() const {}
   /// Runs the user's codec.
   [[nodiscard]] bytes to_bytes();
 
@@ -58,6 +60,7 @@ class routed_bytes final : public erased_message {
 
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &type_; }
   [[nodiscard]] const actor_node* sender() const noexcept override { return &message_->sender(); }
+  void report_undelivered() const override { message_->report_undelivered(); }
   void write(byte_writer& into) override { into.raw(message_->content()); }
   void handle_sent() noexcept override { message_->handle_passed_on(); }
   void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message_, to); }

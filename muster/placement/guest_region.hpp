@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <variant>
 
@@ -7,6 +8,8 @@
 #include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/tenant.hpp"
 #include "muster/placement/dispatcher.hpp"
+#include "muster/placement/proxy_messages.hpp"
+#include "muster/placement/stranded_asks.hpp"
 
 namespace muster::placement {
 
@@ -14,34 +17,61 @@ struct guest_retry {
   static constexpr bool skips_dead_letter = true;
 };
 
-/// Takes the place of the `region_actor` on a guest, which has no say in moves and does not know the owners. It sends
-/// all messages to one member that has the region, its *proxy*, which routes them as its own. Internal to this folder.
-class guest_region final : public actor<std::variant<cluster::tenant_news, cluster::path_answer, guest_retry>> {
+using guest_region_message =
+    std::variant<cluster::tenant_news, cluster::tenant_absent, cluster::path_answer, proxy_status, guest_retry>;
+
+/// Takes the place of the `region_actor` on a guest, which has no say in moves. It sends all messages to one member
+/// that has the region, its *proxy*, which routes them as its own. They wait while the guest detaches from an earlier
+/// proxy, so that they stay in order, and while there is no host. Internal to this folder.
+class guest_region final : public actor<guest_region_message> {
  public:
-  explicit guest_region(std::shared_ptr<dispatcher> region_dispatcher) : dispatcher_{std::move(region_dispatcher)} {}
+  explicit guest_region(std::shared_ptr<dispatcher> region_dispatcher);
 
   void on_start(context& self) override;
   void receive(context& self, message_type input) override;
   void on_terminated(context& self, const terminated& notice) override;
-  void on_stop(context& /*self*/) override { dispatcher_->close(); }
+  void on_stop(context& self) override;
 
  private:
   enum class circle : bool { gateway, others };
+  enum class attachment : std::uint8_t {
+    none,  ///< there is no proxy, or it has not answered yet
+    confirmed,
+    refused,  ///< the proxy runs 0.6.0, which routes messages but knows no `proxy_request`
+  };
+  struct departure {
+    std::shared_ptr<void> guard;  ///< the guest cannot leave while this is held
+    instant host_awaited_until;
+    instant deadline;
+  };
 
   void handle(context& self, cluster::tenant_news& update);
+  void handle(context& self, const cluster::tenant_absent& notice);
   void handle(context& self, const cluster::path_answer& answer);
+  void handle(context& self, proxy_status& received);
   void handle(context& self, guest_retry);
   /// Asks these members whether they have the region.
   void ask(const context& self, circle asked) const;
+  void send_request(const actor_node& member, bool detaches) const;
   void drop_proxy(context& self);
+  /// Ends the wait for a former proxy. If this guest has sent tells to `lossy` slots, they count as one dead letter.
+  void end_detaching(const actor_node& member, const slot_set& lossy);
+  void advance_departure(context& self);
+  void fail_stranded_asks();
+  [[nodiscard]] bool has_host() const noexcept;
   [[nodiscard]] bool reaches(const actor_node& node) const;
 
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_{dispatcher_->setup()};
   std::shared_ptr<const cluster::member_snapshot> members_{std::make_shared<cluster::member_snapshot>()};
   any_ref proxy_;  // null, or it ends when its member begins to leave
-  std::shared_ptr<void> leave_guard_;
-  instant leave_by_{instant_never};
+  attachment attachment_{attachment::none};
+  /// The former proxies, with the slots that have got tells through them. Unlike asks, those could be lost unnoticed.
+  std::map<actor_node, slot_set> detaching_;
+  proxy_status status_;  // the latest one
+  stranded_asks stranded_;
+  instant proxy_dropped_at_{};
+  departure departure_;
 };
 
 }  // namespace muster::placement

@@ -60,6 +60,12 @@ void key_endpoint::count_ask(const error* failure) const noexcept {
 
 bool key_endpoint::has_room() const { return dispatcher_->has_room(*this); }
 
+void key_endpoint::queue_mark(std::unique_ptr<actor_kernel::envelope> mark) {
+  dispatcher_->queue_mark(key_, std::move(mark));
+}
+
+void key_endpoint::handle_credit() { dispatcher_->flush_key(key_); }
+
 tell_outcome key_endpoint::send(erased_message_ptr& item, on_refusal refusal_mode) {
   item->outlives_instance = true;
   const auto outcome = dispatcher_->send(*this, item);

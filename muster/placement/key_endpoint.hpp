@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "muster/cluster/forwarder.hpp"
 #include "muster/placement/erased_message.hpp"
 #include "muster/placement/slots.hpp"
 
@@ -16,7 +17,7 @@ class dispatcher;
 
 /// What an `actor_ref` to a singleton or to an entity points to. A string, the *key*, identifies the actor. The
 /// endpoint stands for whichever actor currently runs for that key, on any node, so the endpoint itself never stops.
-class key_endpoint final : public actor_kernel::endpoint {
+class key_endpoint final : public actor_kernel::endpoint, public cluster::forwarder {
  public:
   /// The function that `find_acceptor` delegates to. For a message type A that the ref takes, it returns a pointer to
   /// `accept<A>` (below), which sends such a message. For any other type it returns null.
@@ -67,6 +68,8 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] bool stands_for_key() const noexcept override { return true; }
   void count_ask(const error* failure) const noexcept override;
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
+  void queue_mark(std::unique_ptr<actor_kernel::envelope> mark) override;
+  void handle_credit() override;
   void add_watcher(const actor_kernel::endpoint_ptr&) override {}
   void remove_watcher(const actor_kernel::endpoint_ptr&) override {}
 

@@ -78,6 +78,12 @@ void ownership::handle_retry() {
   for (auto& [node, other] : peers_) other.needs_status = other.needs_status || !other.has_confirmed(version_);
 }
 
+std::uint64_t ownership::renew_status() {
+  ++version_;
+  handle_retry();
+  return version_;
+}
+
 // --- decisions ---
 
 bool ownership::is_confirmed_by_reachable(std::uint64_t version) const {
@@ -97,6 +103,11 @@ bool ownership::has_enough_members() const noexcept {
   const std::size_t count = peers_.size() + 1;
   return (was_admitted_ || count >= members_min_) &&
          (waives_first_host_min_ || count >= first_host_members_min_ || has_other_hosts());
+}
+
+bool ownership::is_host() const {
+  if (offer_ == offer::none || !is_admitted_) return false;
+  return offer_ == offer::always || announced_.is_host || (!has_other_hosts() && !has_claiming_peers());
 }
 
 void ownership::try_admit() {
@@ -179,11 +190,16 @@ void ownership::announce() {
                        kept_,     needs_actors_, /*takes_backlogs=*/was_admitted_};
   if (current == announced_ && std::max({claim_version_, close_version_, kept_version_}) <= version_) return;
   announced_ = std::move(current);
-  ++version_;
-  handle_retry();  // marks all peers that need the new version
+  (void)renew_status();
 }
 
 // --- output ---
+
+std::set<actor_node> ownership::hosts() const {
+  std::set<actor_node> nodes{other_hosts_.begin(), other_hosts_.end()};
+  if (is_host()) nodes.insert(self_);
+  return nodes;
+}
 
 bool ownership::has_claiming_peers() const {
   return std::ranges::any_of(peers_, [](const auto& entry) { return entry.second.announced.claimed.any(); });
@@ -196,7 +212,7 @@ bool ownership::is_needed_by_peers() const {
 
 std::vector<std::string> ownership::awaited_peers() const {
   std::vector<std::string> names;
-  if (!wants_to_host_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
+  if (offer_ == offer::none || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
   for (const auto& [node, other] : peers_) {
     const bool is_blocking =
         is_admitted_ ? (other.contested() & claiming_).any() : other.announced.members_hash != members_hash_;

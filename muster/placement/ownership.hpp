@@ -30,6 +30,13 @@ namespace muster::placement {
 /// except for keys that it keeps.
 class ownership {
  public:
+  /// Whether this node wants to be a host.
+  enum class offer : std::uint8_t {
+    none,
+    if_alone,  ///< it becomes a host only while no peer is a host or has actors, and then stays one
+    always,
+  };
+
   /// `kind` says whether the region manages a singleton or entities.
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
@@ -45,7 +52,7 @@ class ownership {
                       const std::set<actor_node>& possible_owners = {});
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
-  void set_wants_to_host(bool wants_to_host) noexcept { wants_to_host_ = wants_to_host; }
+  void set_offer(offer wanted) noexcept { offer_ = wanted; }
   /// For a node that leaves: while this is set, a slot's actors stop only when a peer has claimed the slot.
   void set_awaits_successor(bool awaits_successor) noexcept { awaits_successor_ = awaits_successor; }
   /// For a node that leaves: while this is set and no host is left, it claims the slots that no node has.
@@ -60,6 +67,8 @@ class ownership {
   void handle_kept(kept_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
+  /// Gives the status a new version, and returns it. A peer that confirms it has all earlier messages of this node.
+  [[nodiscard]] std::uint64_t renew_status();
 
   /// Carry out these effects in the order of the fields. The statuses come last, because they promise the peers that
   /// this node already routes its messages as `current` says.
@@ -70,6 +79,7 @@ class ownership {
   };
   [[nodiscard]] effects poll_effects();
 
+  [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   /// True if all reachable peers have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
   /// True if all messages that reachable peers have sent because of an earlier list of kept keys have arrived.
@@ -84,6 +94,7 @@ class ownership {
   /// True if this node has ever been allowed to become a host.
   [[nodiscard]] bool was_admitted() const noexcept { return was_admitted_; }
   [[nodiscard]] bool is_admitted() const noexcept { return is_admitted_; }
+  [[nodiscard]] std::set<actor_node> hosts() const;
   [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
   [[nodiscard]] bool has_other_hosts() const noexcept { return !other_hosts_.empty(); }
 
@@ -105,11 +116,10 @@ class ownership {
     }
   };
 
-  [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   [[nodiscard]] bool is_confirmed_by_all(std::uint64_t version) const;
   [[nodiscard]] bool are_all_reachable() const;
   [[nodiscard]] bool has_enough_members() const noexcept;
-  [[nodiscard]] bool is_host() const noexcept { return wants_to_host_ && is_admitted_; }
+  [[nodiscard]] bool is_host() const;
   [[nodiscard]] kept_keys kept_for_routing(const peer& keeper) const;
   [[nodiscard]] slot_set abandoned_slots() const;
   void try_admit();
@@ -128,7 +138,7 @@ class ownership {
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones; and the possible owners
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
-  bool wants_to_host_{false};
+  offer offer_{offer::none};
   bool awaits_successor_{false};
   bool stands_in_{false};
   bool needs_actors_{false};

@@ -82,7 +82,7 @@ class a_claim : public ::testing::Test {
     set_members(a_, /*self=*/0, /*count=*/2);
     set_members(b_, /*self=*/1, /*count=*/2);
     a_.handle_lease(/*has_new_lease=*/true);
-    a_.set_wants_to_host(true);
+    a_.set_offer(ownership::offer::always);
   }
   static void set_members(ownership& core, std::size_t self, std::size_t count,
                           const std::set<actor_node>& silenced = {}) {
@@ -115,7 +115,7 @@ TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
 
 TEST_F(a_claim, stays_for_a_kept_key_and_is_yielded_only_when_the_peers_know_that_key) {
   ASSERT_TRUE(claim_succeeds());
-  a_.set_wants_to_host(false);
+  a_.set_offer(ownership::offer::none);
   ASSERT_FALSE(claim_succeeds());
   a_.handle_kept({{.hash = 0}});
   const auto announced = [this] {

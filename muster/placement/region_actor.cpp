@@ -8,6 +8,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/settling.hpp"
+#include "muster/membership/seed_wait.hpp"
 #include "muster/message/inbound.hpp"
 
 namespace muster::placement {
@@ -23,7 +24,13 @@ constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
 /// Most actors stop within this time. The keys of the others are kept, and their list is renewed at this interval.
 constexpr std::chrono::milliseconds review_interval{10};
+/// A guest that hangs delays the stop of its proxy by this time.
+constexpr std::chrono::milliseconds guests_timeout{500};
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
+
+actor_ref<proxy_status> region_of_guest(const region_setup& setup, const actor_node& guest) {
+  return message::remote_ref_of<proxy_status>(setup.kernel, {guest, setup.path, any_incarnation});
+}
 
 std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t reachable_count,
                              std::size_t needed_count) {
@@ -31,6 +38,7 @@ std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t rea
   if (members.phase == cluster::phase::joining) return "it has not joined a cluster, because no seed has answered";
   if (!members.why_ended.empty()) return "it had to leave the cluster: " + members.why_ended;
   if (members.phase != cluster::phase::joined) return "it has left the cluster";
+  if (members.view == cluster::view_state::gathering) return "not all members have answered it yet";
   if (reachable_count < needed_count) {
     return fmt::format("it reaches {} of the {} members that members_min and a majority of the seeds require",
                        reachable_count, needed_count);
@@ -45,6 +53,7 @@ std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t rea
 region_actor::region_actor(std::shared_ptr<dispatcher> region_dispatcher)
     : dispatcher_{std::move(region_dispatcher)}, setup_{dispatcher_->setup()}, core_{setup_.kind} {
   message::make_decodable<status>();
+  message::make_decodable<proxy_request>();
 }
 
 void region_actor::on_start(context& self) { self.every(retry_interval, region_timer::retry); }
@@ -57,9 +66,15 @@ void region_actor::receive(context& self, region_message input) {
 }
 
 void region_actor::handle(context& self, cluster::tenant_news& update) {
-  stranded_.handle_news(update, *dispatcher_);
+  stranded_.set_reachable(update.members->reachable_nodes(), [&](const actor_node& lost) {
+    return dispatcher_->sent_asks([&](const route_table& table, key_hash hash) { return table.is_at(hash, lost); });
+  });
+  stranded_.fail_dead(*update.members, update.dead, setup_);
+  proxy_.handle_news(update);
   update_host_conditions(self, update);
-  view_ = update.members->view;
+  if (!members_ || is_gathering()) handover_.hosts_until = self.now() + membership::seed_wait::length + retry_interval;
+  members_ = update.members;
+  offer_ = update.holds_readiness ? ownership::offer::if_alone : ownership::offer::always;
   // `silenced` are the unreachable members whose actors this node may take over.
   core_.handle_members(*update.members, update.silenced, update.possible_owners);
   if (update.lease != lease_) {
@@ -69,14 +84,34 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
   }
   // The kept keys may fill a quarter of a status.
   kept_count_max_ = update.message_bytes_max / 4 / kept_key::encoded_bytes;
-  if (update.leave_guard && !is_leaving()) {
-    departure_ = departure::awaits_successor;
+  if (update.leave_guard && departure_ == departure::none) {
+    departure_ = departure::awaits_guests;
     leave_guard_ = std::move(update.leave_guard);
     handover_.backlogs_until = setup_.kernel->stop_times().settled_by;
-    start_handover_timer(self);
-    self.after(retry_interval, region_timer::successor_wait);
+    handover_.guests_until = setup_.kernel->stop_times().patient_until;
+    dispatcher_->take_guest_traffic();
+    self.after(guests_timeout, region_timer::guests_wait);
   }
   if (update.members->phase == cluster::phase::ended) departure_ = departure::none;  // it may join a cluster again
+  dispatcher_->set_paces_guests(departure_ == departure::none);
+}
+
+void region_actor::handle(context& self, const proxy_request& request) {
+  if (!cluster::is_guest_name(request.from.name)) return;
+  proxy_.handle_request(request);
+  self.watch(region_of_guest(setup_, request.from));
+}
+
+void region_actor::on_terminated(context& self, const terminated& notice) {
+  proxy_.handle_guest_gone(notice.ref.address().node);
+  self.call_when_drained();
+}
+
+void region_actor::begin_departure(context& self) {
+  if (departure_ != departure::awaits_guests) return;
+  departure_ = departure::awaits_successor;
+  start_handover_timer(self);
+  self.after(retry_interval, region_timer::successor_wait);
 }
 
 void region_actor::start_handover_timer(context& self) {
@@ -110,7 +145,7 @@ void region_actor::begin_handover(context& self) {
 
 void region_actor::advance_departure(context& self) {
   using refusal = dispatcher::refusal;
-  const bool lacks_successor = !core_.has_other_hosts() && view_ != cluster::view_state::gathering;
+  const bool lacks_successor = !core_.has_other_hosts() && !is_gathering();
   if (lacks_successor && (has_factory_ || core_.has_claiming_peers())) begin_settling(self);
   if (!has_factory_ || !core_.is_needed_by_peers()) begin_handover(self);
 
@@ -133,9 +168,9 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   const bool has_enough_members = std::cmp_greater_equal(reachable_count, needed_count);
   core_.set_members_min(needed_count);
   request_lease_ = has_enough_members ? update.request_lease : nullptr;
-  node_obstacle_ = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
+  obstacle_.of_node = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
   const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
-  const bool is_first_update = !view_;
+  const bool is_first_update = !members_;
   if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving()) {
     self.write(
         event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
@@ -197,12 +232,17 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::allow_restart: has_just_started_singleton_ = false; return;
     case region_timer::first_host_wait: core_.set_first_host_members_min(0); return;
     case region_timer::review_kept: review_ = review::due; return;
+    case region_timer::guests_wait:
+      if (!dispatcher_->take_guest_traffic() || self.now() >= handover_.guests_until) return begin_departure(self);
+      self.after(guests_timeout, region_timer::guests_wait);
+      return;
     case region_timer::successor_wait:
       if (core_.has_local_slots()) begin_settling(self);
       return;
     case region_timer::peers_wait: return begin_handover(self);
     case region_timer::handover_timeout:
-      if (self.now() < handover_.backlogs_until && core_.has_other_hosts() && core_.has_lingering_actors()) {
+      if (self.now() < handover_.backlogs_until && core_.has_other_hosts() &&
+          (core_.has_lingering_actors() || !proxy_.detaching_guests().empty())) {
         handover_.timer = self.after(retry_interval, region_timer::handover_timeout);
         return;
       }
@@ -218,15 +258,19 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
+  if (!proxy_.has_attached_guests()) begin_departure(self);
   if (has_factory_ && request_lease_) std::exchange(request_lease_, nullptr)();
   if (stands_aside_until_ <= self.now() && !core_.has_other_hosts()) stands_aside_until_.reset();
   // If the node has no quorum, its lease (the right to run actors) will expire, which stops the actors abruptly. So
   // give the actors up now, while they can still stop gracefully.
-  core_.set_wants_to_host(has_factory_ && !is_leaving() && has_quorum_ && !stands_aside_until_);
+  const bool wants_to_host = has_factory_ && !is_leaving() && has_quorum_ && !stands_aside_until_;
+  core_.set_offer(wants_to_host ? offer_ : ownership::offer::none);
   advance_departure(self);
-  while (apply(self, core_.poll_effects())) {
+  while (apply(self, core_.poll_effects()) || serve_guests(self)) {
   }
-  if (leave_guard_ && has_handed_over()) leave_guard_.reset();
+  if (leave_guard_ && is_leaving() && !proxy_.awaits_confirmation() && has_handed_over(self.now())) {
+    leave_guard_.reset();
+  }
 }
 
 void region_actor::on_stop(context& self) {
@@ -247,6 +291,16 @@ bool region_actor::apply(context& self, ownership::effects effects) {
   }
   core_.handle_stopped(stopped_slots);
   return review_kept(self, effects.stopping & ~stopped_slots) || stopped_slots.any();
+}
+
+bool region_actor::serve_guests(context& self) {
+  const bool has_new_status = proxy_.detach(dispatcher_->release_guests(proxy_.detaching_guests()), core_);
+  for (auto& [guest, news] : proxy_.poll_effects(core_)) {
+    const auto receiver = region_of_guest(setup_, guest);
+    if (news.is_detached) self.unwatch(receiver);
+    (void)receiver.try_tell(std::move(news));  // the guest repeats its request to detach
+  }
+  return has_new_status;
 }
 
 bool region_actor::review_kept(context& self, const slot_set& stopping) {
@@ -296,7 +350,7 @@ std::string region_actor::obstacle() const {
     if (dispatcher_->waiting_count() == 0 || core_.has_other_hosts()) return {};
     return "messages wait, but no member that it reaches has called host and may run the actors";
   }
-  if (!node_obstacle_.empty() || core_.is_admitted()) return node_obstacle_;
+  if (!obstacle_.of_node.empty() || core_.is_admitted()) return obstacle_.of_node;
   if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
     return fmt::format("it lacks the consent of {}", fmt::join(awaited, ", "));
   }
@@ -305,18 +359,22 @@ std::string region_actor::obstacle() const {
 
 void region_actor::warn_of_obstacle(context& self) {
   auto current = obstacle();
-  obstructed_for_ = current.empty() ? duration{0} : obstructed_for_ + retry_interval;
-  if (current.empty()) last_obstacle_.clear();
-  if (obstructed_for_ < stall_warning_delay || current == last_obstacle_) return;
-  last_obstacle_ = std::move(current);
-  self.write(event{severity::warning, "not_hosting"}.with("name", setup_.name).with("why", last_obstacle_));
+  obstacle_.lasted = current.empty() ? duration{0} : obstacle_.lasted + retry_interval;
+  if (current.empty()) obstacle_.last_logged.clear();
+  if (obstacle_.lasted < stall_warning_delay || current == obstacle_.last_logged) return;
+  obstacle_.last_logged = std::move(current);
+  self.write(event{severity::warning, "not_hosting"}.with("name", setup_.name).with("why", obstacle_.last_logged));
 }
 
-bool region_actor::has_handed_over() const {
+bool region_actor::has_handed_over(instant now) const {
+  // This node may turn out to be the only host, and its open work may need the actors.
+  if (has_factory_ && is_gathering() && members_->phase == cluster::phase::joined && !core_.has_other_hosts()) {
+    return false;
+  }
   // If another node can take over the actors, the messages that wait on this node must be sent before this node leaves.
   // A node that has just started may not have heard of that node yet.
-  const bool may_have_host =
-      core_.has_other_hosts() || view_ == cluster::view_state::gathering || !core_.is_confirmed();
+  const bool may_have_host = core_.has_other_hosts() || is_gathering() || !core_.is_confirmed() ||
+                             (now < handover_.hosts_until && members_->members.size() > 1);
   const bool has_sent_all = dispatcher_->waiting_count() == 0 || !may_have_host;
   return has_sent_all && (!has_factory_ || (!core_.has_claims() && core_.is_confirmed()));
 }

@@ -8,6 +8,7 @@
 #include "muster/cluster/tenant.hpp"
 #include "muster/placement/dispatcher.hpp"
 #include "muster/placement/ownership.hpp"
+#include "muster/placement/proxy.hpp"
 #include "muster/placement/region.hpp"
 #include "muster/placement/stranded_asks.hpp"
 
@@ -20,6 +21,7 @@ enum class region_timer : std::uint8_t {
   handover_timeout,
   first_host_wait,
   review_kept,
+  guests_wait,
   successor_wait,
   peers_wait,
 };
@@ -32,7 +34,7 @@ struct node_settled {
 /// The region's actor is a *tenant* of the cluster node (see tenant.hpp). `tenant_news` carries that node's state.
 /// `tenant_absent` names another node that does not have this region.
 using region_message = std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended,
-                                    region_timer, node_settled>;
+                                    region_timer, node_settled, proxy_request, cluster::tenant_lost_tell>;
 
 /// The system actor that manages one singleton or one kind of entities on this node (see `region`). `core_` decides
 /// which of those actors run here. This actor passes its input to `core_`, and applies the decisions to the
@@ -43,21 +45,29 @@ class region_actor final : public actor<region_message> {
 
   void on_start(context& self) override;
   void receive(context& self, region_message input) override;
+  void on_terminated(context& self, const terminated& notice) override;
   void on_drained(context& self) override;
   void on_stop(context& self) override;
 
  private:
   void handle(context& self, cluster::tenant_news& update);
   void handle(context&, const cluster::tenant_absent& notice) { core_.handle_absent(notice.node); }
+  void handle(context&, const cluster::tenant_lost_tell& lost) {
+    proxy_.handle_lost_tell(slot_of(setup_.kind, lost.key));
+  }
   void handle(context&, const status& received) { core_.handle_status(received); }
   void handle(context& self, host_request& request);
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
   void handle(context& self, const node_settled&);
+  void handle(context& self, const proxy_request& request);
 
   void update_host_conditions(context& self, const cluster::tenant_news& update);
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
+  /// Returns true in the same case.
+  bool serve_guests(context& self);
+  void begin_departure(context& self);
   void start_handover_timer(context& self);
   void begin_settling(context& self);
   void begin_handover(context& self);
@@ -70,36 +80,48 @@ class region_actor final : public actor<region_message> {
   [[nodiscard]] std::string obstacle() const;
   void warn_of_obstacle(context& self);
   void start_singleton(context& self);
-  [[nodiscard]] bool is_leaving() const noexcept { return departure_ != departure::none; }
-  [[nodiscard]] bool has_handed_over() const;
+  [[nodiscard]] bool is_leaving() const noexcept { return departure_ > departure::awaits_guests; }
+  [[nodiscard]] bool is_gathering() const noexcept {
+    return members_ && members_->view == cluster::view_state::gathering;
+  }
+  [[nodiscard]] bool has_handed_over(instant now) const;
 
   /// A node that leaves lets its actors run on until another node claims them, or until no work can need them any more:
-  /// neither its own, nor that of other nodes that leave.
-  enum class departure : std::uint8_t { none, awaits_successor, settles, serves_peers, hands_over };
+  /// neither its own, nor that of other nodes that leave. But first its guests get a moment to send their last
+  /// messages.
+  enum class departure : std::uint8_t { none, awaits_guests, awaits_successor, settles, serves_peers, hands_over };
   enum class review : std::uint8_t { none, scheduled, due };
   /// When a node that leaves gives its handover up.
   struct handover_limit {
     timer_id timer;
+    instant hosts_until{};     ///< a node that has started with this one may become a host until then
+    instant guests_until{};    ///< it waits until then for guests that are still sending
     instant backlogs_until{};  ///< it sends backlogs until then, even after `handover_timeout`
+  };
+
+  struct obstacle_report {
+    std::string of_node;  ///< the part of `obstacle` that follows from the last `tenant_news`
+    std::string last_logged;
+    duration lasted{0};
   };
 
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_;
   ownership core_;
   stranded_asks stranded_;
+  proxy proxy_;
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   std::function<void(const any_ref&)> on_singleton_start_;
   std::function<void()> request_lease_;  // from the last `tenant_news`, if this node reaches enough members
   duration stalled_for_{0};
-  std::string node_obstacle_;  // the part of `obstacle` that follows from the last `tenant_news`
-  std::string last_obstacle_;
-  duration obstructed_for_{0};
+  obstacle_report obstacle_;
   std::size_t failed_starts_{0};  // of the singleton, in a row
   // Set while this node leaves the singleton to other hosts. It offers again when none is left, and not before this
   // time.
   std::optional<instant> stands_aside_until_;
-  std::optional<cluster::view_state> view_;  // from the last `tenant_news`
-  bool has_quorum_{true};                    // the number of reachable members exceeds half the number of seeds
+  std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `tenant_news`
+  ownership::offer offer_{ownership::offer::always};         // if nothing else keeps this node from hosting
+  bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   departure departure_{departure::none};

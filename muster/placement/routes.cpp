@@ -17,6 +17,12 @@ std::optional<route_table::keeper> route_table::keeper_of(key_hash hash) const {
   return std::nullopt;
 }
 
+bool route_table::is_at(key_hash hash, const actor_node& host) const {
+  const auto kept_by = keeper_of(hash);
+  const actor_node* const node = kept_by ? kept_by->node : remote_owner(slot_of(hash));
+  return node != nullptr && *node == host;
+}
+
 bool route_table::is_leaving(key_hash hash) const {
   const std::size_t slot = slot_of(hash);
   return vacating_[slot] && (!own_kept_slots_[slot] || find_kept(own_kept_, hash) != nullptr);

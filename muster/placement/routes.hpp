@@ -33,6 +33,8 @@ class route_table {
   [[nodiscard]] bool has_successor() const noexcept { return current_.has_successor; }
   [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
   [[nodiscard]] std::optional<keeper> keeper_of(key_hash hash) const;
+  /// True if this other node keeps the key, or else owns its slot.
+  [[nodiscard]] bool is_at(key_hash hash, const actor_node& host) const;
   /// True if the key's slot has closed here, but no other node can start an actor for the key yet. Messages that were
   /// meant for this node's actor are then still delivered here. If they were forwarded to the next owner, later
   /// messages could overtake them.

@@ -21,8 +21,9 @@ TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
   nodes_.start("A");
   start_hosts({"B"});
   EXPECT_EQ(singleton_history_.running_on, names{"B"});
-  // The fixture gives B a singleton and entities. B sent A one `placement::status` for each, and A has neither.
-  EXPECT_EQ(nodes_.inspect("A", [](const auto& core) { return core.counters().actors.undelivered; }), 2U);
+  // The fixture gives B a singleton and entities. For each, B sent A one `placement::status` before it had its lease
+  // and one afterwards. A has neither.
+  EXPECT_EQ(nodes_.inspect("A", [](const auto& core) { return core.counters().actors.undelivered; }), 4U);
   EXPECT_EQ(dead_letters_of("B"), 0U);
 }
 

@@ -9,21 +9,6 @@ namespace {
 
 constexpr std::size_t word_bits = 64;
 
-/// Writes a bitmap without its trailing zero words.
-void write_slots(placement::slot_set slots, message::writer& into) {
-  const message::writer::block bitmap{into};
-  for (; slots.any(); slots >>= word_bits) into.u64((slots & placement::slot_set{UINT64_MAX}).to_ullong());
-}
-
-placement::slot_set read_slots(message::reader& from) {
-  const message::reader::block bitmap{from};
-  placement::slot_set slots;
-  for (std::size_t first_slot = 0; first_slot < slots.size() && !from.at_end(); first_slot += word_bits) {
-    slots |= placement::slot_set{from.u64()} << first_slot;
-  }
-  return slots;
-}
-
 void write_kept(const placement::kept_keys& keys, message::writer& into) {
   const message::writer::block list{into};
   for (const placement::kept_key& key : keys) {
@@ -43,6 +28,20 @@ placement::kept_keys read_kept(message::reader& from) {
 
 }  // namespace
 
+void placement::write_slots(slot_set slots, message::writer& into) {
+  const message::writer::block bitmap{into};
+  for (; slots.any(); slots >>= word_bits) into.u64((slots & slot_set{UINT64_MAX}).to_ullong());
+}
+
+placement::slot_set placement::read_slots(message::reader& from) {
+  const message::reader::block bitmap{from};
+  slot_set slots;
+  for (std::size_t first_slot = 0; first_slot < slots.size() && !from.at_end(); first_slot += word_bits) {
+    slots |= slot_set{from.u64()} << first_slot;
+  }
+  return slots;
+}
+
 void codec<placement::status>::write(const placement::status& value, message::writer& into) {
   into.string(value.from.name);
   into.u64(value.from.incarnation.value());
@@ -51,10 +50,10 @@ void codec<placement::status>::write(const placement::status& value, message::wr
   into.boolean(value.wants_answer);
   into.boolean(value.announced.is_host);
   into.u64(value.announced.members_hash);
-  write_slots(value.announced.claimed, into);
-  write_slots(value.announced.open, into);
+  placement::write_slots(value.announced.claimed, into);
+  placement::write_slots(value.announced.open, into);
   if (value.announced.kept.empty() && !value.announced.needs_actors && !value.announced.takes_backlogs) return;
-  write_slots(value.announced.yielded, into);
+  placement::write_slots(value.announced.yielded, into);
   write_kept(value.announced.kept, into);
   into.boolean(value.announced.needs_actors);
   if (value.announced.takes_backlogs) into.boolean(true);
@@ -69,10 +68,10 @@ placement::status codec<placement::status>::read(message::reader& from) {
   value.wants_answer = from.boolean();
   value.announced.is_host = from.boolean();
   value.announced.members_hash = from.u64();
-  value.announced.claimed = read_slots(from);
-  value.announced.open = read_slots(from);
+  value.announced.claimed = placement::read_slots(from);
+  value.announced.open = placement::read_slots(from);
   if (from.at_end()) return value;
-  value.announced.yielded = read_slots(from);
+  value.announced.yielded = placement::read_slots(from);
   value.announced.kept = read_kept(from);
   value.announced.needs_actors = from.boolean();
   value.announced.takes_backlogs = !from.at_end() && from.boolean();

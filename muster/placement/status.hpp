@@ -43,6 +43,10 @@ struct status {
   friend bool operator==(const status&, const status&) = default;
 };
 
+/// Writes a bitmap without its trailing zero words.
+void write_slots(slot_set slots, message::writer& into);
+[[nodiscard]] slot_set read_slots(message::reader& from);
+
 }  // namespace muster::placement
 
 /// A status that confirms a closed slot tells the owner that it has all of the sender's messages for that slot.

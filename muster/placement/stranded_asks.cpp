@@ -7,21 +7,22 @@
 
 namespace muster::placement {
 
-void stranded_asks::handle_news(const cluster::tenant_news& update, const dispatcher& source) {
-  const std::set<actor_node> formerly_reachable = std::exchange(reachable_, {});
-  for (const cluster::member& known : update.members->members) {
-    if (known.is_reachable) reachable_.insert(known.node);
+void stranded_asks::set_reachable(std::set<actor_node> reachable, const ask_finder& asks_at) {
+  for (const actor_node& host : std::exchange(reachable_, std::move(reachable))) {
+    if (!reachable_.contains(host)) by_host_[host] = asks_at(host);
   }
-  for (const actor_node& host : formerly_reachable) {
-    if (!reachable_.contains(host)) by_host_[host] = source.asks_at(host);
-  }
+  std::erase_if(by_host_, [&](const auto& entry) { return reachable_.contains(entry.first); });
+}
+
+void stranded_asks::fail_dead(const cluster::member_snapshot& members, const std::set<actor_node>& dead,
+                              const region_setup& setup) {
   std::erase_if(by_host_, [&](const auto& entry) {
     const auto& [host, asks] = entry;
-    if (update.members->find(host) != nullptr && !update.dead.contains(host)) return reachable_.contains(host);
-    const error cause{errc::unavailable, fmt::format("the node '{}', which had the request for '{}', is gone",
-                                                     host.name, source.setup().name)};
+    if (members.find(host) != nullptr && !dead.contains(host)) return false;
+    const error cause{errc::unavailable,
+                      fmt::format("the node '{}', which had the request for '{}', is gone", host.name, setup.name)};
     for (const std::uint64_t number : asks) {
-      if (const auto ask = source.setup().kernel->find_ask(number)) ask->fail_with(cause);
+      if (const auto ask = setup.kernel->find_ask(number)) ask->fail_with(cause);
     }
     return true;
   });

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <vector>
 
-#include "muster/cluster/tenant.hpp"
-#include "muster/placement/dispatcher.hpp"
+#include "muster/cluster/members.hpp"
+#include "muster/placement/setup.hpp"
 
 namespace muster::placement {
 
@@ -13,8 +14,12 @@ namespace muster::placement {
 /// noted: by the time of its death, the same keys may have a new host. Internal to this folder.
 class stranded_asks {
  public:
-  /// Call it before the dispatcher's routes follow these news.
-  void handle_news(const cluster::tenant_news& update, const dispatcher& source);
+  using ask_finder = std::function<std::vector<std::uint64_t>(const actor_node& host)>;
+
+  /// Notes the asks at the nodes that are no longer reachable. Call it while `asks_at` still knows their slots.
+  void set_reachable(std::set<actor_node> reachable, const ask_finder& asks_at);
+  /// Fails the noted asks whose host is dead, or is no member any more.
+  void fail_dead(const cluster::member_snapshot& members, const std::set<actor_node>& dead, const region_setup& setup);
 
  private:
   std::set<actor_node> reachable_;

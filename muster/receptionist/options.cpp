@@ -36,12 +36,26 @@ options& options::watch_registered(bool value) {
   return *this;
 }
 
+options& options::repeat_when_complete(bool value) {
+  repeat_when_complete_ = value;
+  return *this;
+}
+
 options& options::configuration(property_map properties) {
   properties_ = std::move(properties);
   return *this;
 }
 
+options& options::add_configuration(property_map properties) {
+  properties.merge(properties_);
+  return configuration(std::move(properties));
+}
+
 result<settings> options::resolve(duration gossip_interval) const {
+  return apply_to({.gossip_interval = gossip_interval});
+}
+
+result<settings> options::apply_to(settings defaults) const {
   // A setter's value replaces its property, so that both get the same checks.
   property_map merged = properties_;
   const auto set = [&](std::string_view short_name, std::string value) {
@@ -51,10 +65,10 @@ result<settings> options::resolve(duration gossip_interval) const {
   if (max_total_) set("max-subscribers-total", std::to_string(*max_total_));
   if (gossip_interval_) set("gossip-interval", fmt::format("{}ns", gossip_interval_->count()));
   if (watch_registered_) set("watch-registered", *watch_registered_ ? "true" : "false");
+  if (repeat_when_complete_) set("repeat-when-complete", *repeat_when_complete_ ? "true" : "false");
 
   config::property_reader source{merged, prefix};
-  settings out;
-  out.gossip_interval = gossip_interval;
+  settings out = defaults;
   const auto count_range = fmt::format("a number from 1 to {}", subscribers_max);
   source.number("max-subscribers-per-key", out.max_subscribers_per_key, 1, subscribers_max, count_range);
   source.number("max-subscriptions-total", out.max_subscribers_total, 1, subscribers_max, count_range);
@@ -62,8 +76,10 @@ result<settings> options::resolve(duration gossip_interval) const {
   source.time("gossip-interval", out.gossip_interval, std::chrono::milliseconds{1}, std::chrono::hours{1},
               "a duration from 1ms to 1h");
   source.flag("watch-registered", out.watch_registered);
+  source.flag("repeat-when-complete", out.repeat_when_complete);
   source.refuse_unknown(
-      "max-subscribers-per-key, max-subscribers-total, max-subscriptions-total, gossip-interval and watch-registered");
+      "max-subscribers-per-key, max-subscribers-total, max-subscriptions-total, gossip-interval, watch-registered and "
+      "repeat-when-complete");
   if (!source.outcome()) return fail(source.outcome().error());
   return out;
 }

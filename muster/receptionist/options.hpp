@@ -20,6 +20,10 @@ struct settings {
   duration gossip_interval{std::chrono::seconds{1}};
   /// If true, every registration ends when its actor stops, as if it had been made with `while_alive()`.
   bool watch_registered{false};
+  /// If true, a subscriber gets an unchanged listing again when that becomes complete.
+  bool repeat_when_complete{true};
+
+  friend bool operator==(const settings&, const settings&) = default;
 };
 
 /// Properties by name. An empty value means the same as no value.
@@ -35,7 +39,7 @@ using property_map = std::map<std::string, std::string, std::less<>>;
 /// - `gossip-interval`: a duration such as `500ms` or `1s`; a number alone is in milliseconds. It must be between 1 ms
 ///   and 1 h. In a cluster, an interval above 1 s must also not exceed a twelfth of `cluster.removed-horizon`, the time
 ///   for which the cluster remembers a removed node.
-/// - `watch-registered`: true or false.
+/// - `watch-registered` and `repeat-when-complete`: true or false.
 class options {
  public:
   options& max_subscribers_per_key(std::int64_t value);
@@ -44,18 +48,24 @@ class options {
   options& max_subscriptions_total(std::int64_t value) { return max_subscribers_total(value); }
   options& gossip_interval(duration value);
   options& watch_registered(bool value);
+  options& repeat_when_complete(bool value);
   /// Supplies the properties. Those without the prefix `cluster.receptionist.` are ignored.
   options& configuration(property_map properties);
+  /// Like `configuration`, but keeps the earlier properties that these do not set.
+  options& add_configuration(property_map properties);
 
   /// Validates the options, using `gossip_interval` as the default interval. Fails with `invalid_argument` and a
   /// message that names the setting, its value and the allowed values.
   [[nodiscard]] result<settings> resolve(duration gossip_interval = settings{}.gossip_interval) const;
+  /// The same with a default for each option.
+  [[nodiscard]] result<settings> apply_to(settings defaults) const;
 
  private:
   std::optional<std::int64_t> max_per_key_;
   std::optional<std::int64_t> max_total_;
   std::optional<duration> gossip_interval_;
   std::optional<bool> watch_registered_;
+  std::optional<bool> repeat_when_complete_;
   property_map properties_;
 };
 

@@ -157,7 +157,7 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
       requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
   // The lock of `running_receptionists` is taken before the actor system's locks, so callers must hold none of those.
-  return running_receptionists().with([&](running_map& instances) -> result<handle> {
+  auto started = running_receptionists().with([&](running_map& instances) -> result<handle> {
     std::erase_if(instances, [](const auto& entry) { return entry.second.expired(); });
     std::weak_ptr<shared_state>& instance = instances[system.kernel().get()];
     if (const auto state = instance.lock()) {
@@ -167,6 +167,13 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
     }
     return start_new(system, std::move(registrations), *settings, instance);
   });
+  if (started && requested.apply_to(started->settings()) != started->settings()) {
+    system.write(event{severity::warning, "receptionist_options_ignored"}.with(
+        "why",
+        "the receptionist is already running; give the options to its first start, or to a muster::node as "
+        "node_options::receptionist"));
+  }
+  return started;
 }
 
 result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node,

@@ -89,7 +89,7 @@ class handle {
 
 /// Starts the system's receptionist at /system/cluster/receptionist. If `cluster_node` is null, the receptionist serves
 /// only this actor system. If the receptionist is already running, the call returns its handle and does not change its
-/// options. Any thread may call this function.
+/// options; it logs `receptionist_options_ignored` if they differ. Any thread may call this function.
 ///
 /// If `requested` sets a gossip interval, `cluster_node` adopts that interval. The errors are:
 /// - `invalid_argument`: an option is invalid.

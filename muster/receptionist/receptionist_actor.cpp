@@ -127,6 +127,7 @@ void receptionist_actor::report_views(context& self) {
     for (auto& entry : subscriber.subscriptions) {
       const bool is_complete = shared_->views->is_complete(entry.first);
       if (!is_complete || std::exchange(entry.second.is_complete, true)) continue;
+      if (!shared_->settings.repeat_when_complete) continue;
       catch_and_log(self, "telling a subscriber",
                     [&] { entry.second.channel->tell(entry.first, table_.current(entry.first), is_complete); });
       increment(shared_->counters.listings_told);

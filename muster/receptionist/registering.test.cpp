@@ -394,6 +394,16 @@ TEST(starting_a_receptionist, twice_returns_the_same_receptionist) {
   EXPECT_EQ(second.lookup(api_key).refs.size(), 1U);
 }
 
+TEST(starting_a_receptionist, again_with_other_limits_does_not_ignore_them_silently) {
+  test_system env;
+  for (const options& same : {options{}.max_subscribers_per_key(7), options{}.max_subscribers_per_key(7), options{}}) {
+    start(env.system, nullptr, same);
+  }
+  start(env.system, nullptr, options{}.max_subscribers_per_key(8));
+  env.run();
+  EXPECT_EQ(env.log.values("receptionist_options_ignored", "why").size(), 1U);
+}
+
 TEST(starting_a_receptionist, in_two_systems_gives_two_different_receptionists) {
   test_system first{"one"};
   test_system second{"other"};

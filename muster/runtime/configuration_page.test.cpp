@@ -76,7 +76,7 @@ std::string settings_of(const config::property_map& properties) {
   const auto& node = plan->node;
   const auto& timing = node.membership;
   return fmt::format(
-      "{} {} {} | {} {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {} | {} {} {} | {} {} {}",
+      "{} {} {} | {} {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {} | {} {} {} | {} {} {} {} {}",
       plan->transport_options.listen, node.cluster, node.seeds.size(), timing.probe_interval, timing.probe_timeout,
       timing.suspicion_time, timing.removal_timeout, timing.removed_horizon, timing.heal_interval,
       timing.join_retry_min, timing.join_retry_max, timing.leave_timeout, node.drain_quiet, node.drain_timeout,
@@ -84,15 +84,16 @@ std::string settings_of(const config::property_map& properties) {
       plan->transport_options.connect_timeout, plan->transport_options.stop_timeout,
       plan->transport_options.silence_timeout, node.gossip.taken_from == gossip::news_source::origin_only,
       node.arbiter_lease, plan->arbiter.timeout, plan->slow_turn.value_or(os::actor_pool::options{}.slow_turn),
-      node.gather_timeout, node.guest, node.guests_max);
+      node.gather_timeout, node.guest, node.guests_max, node.guest_backlog_bytes_max,
+      node.guest_backlog_total_bytes_max);
 }
 
 std::string receptionist_settings_of(const config::property_map& properties) {
   const auto resolved =
       receptionist::options{}.configuration(properties).resolve(receptionist::settings{}.gossip_interval);
   if (!resolved) return resolved.error().message;
-  return fmt::format("{} {} {} {}", resolved->max_subscribers_per_key, resolved->max_subscribers_total,
-                     resolved->gossip_interval, resolved->watch_registered);
+  return fmt::format("{} {} {} {} {}", resolved->max_subscribers_per_key, resolved->max_subscribers_total,
+                     resolved->gossip_interval, resolved->watch_registered, resolved->repeat_when_complete);
 }
 
 TEST(configuration_page, has_a_row_for_each_setting_and_for_nothing_else) {

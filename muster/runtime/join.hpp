@@ -70,7 +70,8 @@ struct join_options {
   std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
   /// `http`: where to serve /metrics, /ready, /live and /actors, such as "*:9090". By default nowhere.
   std::string http{};
-  /// The node is not ready until the program calls `muster::node::run` or `cluster::node::set_ready`.
+  /// The node is not ready until the program calls `muster::node::run` or `cluster::node::set_ready`. Until then it
+  /// takes no singleton or entity from another host.
   bool holds_readiness{false};
   /// `guest`: the node calls the cluster's actors, but is no member, does not listen, and offers nothing.
   std::optional<bool> guest{};

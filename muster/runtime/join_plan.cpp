@@ -141,6 +141,10 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   reader.flag("rejoin", node.rejoin);
   reader.flag("guest", node.guest);
   reader.number("guests-max", node.guests_max, std::size_t{0}, std::size_t{50'000}, "a number from 0 to 50000");
+  reader.number("guest-backlog-bytes-max", node.guest_backlog_bytes_max, guest_backlog_bytes_least,
+                std::numeric_limits<std::size_t>::max(), "a number of bytes, at least 1048576");
+  reader.number("guest-backlog-total-bytes-max", node.guest_backlog_total_bytes_max, guest_backlog_bytes_least,
+                std::numeric_limits<std::size_t>::max(), "a number of bytes, at least 1048576");
   reader.time("arbiter.lease", node.arbiter_lease, arbiter_lease_least, arbiter_lease_most);
   reader.number("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
                 fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));

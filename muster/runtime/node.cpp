@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include <fmt/ranges.h>
+
 #include "muster/config/endpoint_text.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/entropy.hpp"
@@ -35,7 +37,7 @@ struct node::parts {
                 .shutdown_timeout = shutdown_timeout,
                 .hooks = wanted.hooks}} {
     settings.properties.try_emplace("cluster.rejoin", "true");
-    const auto options = muster::receptionist::options{}.configuration(settings.properties);
+    const auto options = muster::receptionist::options{wanted.receptionist}.add_configuration(settings.properties);
     cluster = muster::cluster::join(system, std::move(settings));
     muster::receptionist::start(system, cluster, options);
   }
@@ -107,14 +109,29 @@ int node::run() {
       });
   if (!watcher) return 0;  // the system stops already
   cluster()->subscribe(*watcher);
-  cluster()->set_ready();
-  parts_->stop.wait([] { std::fflush(stdout); });
+  // The node takes over actors when it is ready, so the signals must be handled by then.
+  parts_->stop.wait([this] {
+    cluster()->set_ready();
+    std::fflush(stdout);
+  });
 
   const auto members = cluster()->members();
   auto outcome = system().shutdown(parts_->shutdown_timeout);
   if (has_ended(*members)) outcome = fail(errc::unavailable, "the node has had to leave: {}", members->why_ended);
   if (!outcome) fmt::print(stderr, "{}: error: {}\n", parts_->program, outcome.error().message);
   return outcome ? 0 : 1;
+}
+
+result<void> node::finish() {
+  if (auto stopped = system().shutdown(parts_->shutdown_timeout); !stopped) return stopped;
+  std::vector<std::string> counts;
+  for (std::size_t index = 0; index < dead_letter_reasons; ++index) {
+    const auto reason = static_cast<dead_letter_reason>(index);
+    const std::uint64_t count = system().dead_letters().count(reason);
+    if (count != 0) counts.push_back(fmt::format("{} {}", count, to_string(reason)));
+  }
+  if (counts.empty()) return {};
+  return fail(errc::unavailable, "not all messages were delivered (dead letters: {})", fmt::join(counts, ", "));
 }
 
 }  // namespace muster

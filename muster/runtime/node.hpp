@@ -23,6 +23,8 @@ struct node_options {
   bool leaves_unknown_options{false};
   std::string help{};   ///< what `--help` adds about the program's own options
   trace_hooks hooks{};  ///< see `actor_system_options::hooks`
+  /// For example the limits on subscribers. What their setters set wins over the node's properties.
+  muster::receptionist::options receptionist{};
 };
 
 /// All that a program needs to be a node of a cluster: threads, an actor system, a membership and a receptionist.
@@ -62,6 +64,9 @@ class node : public service_host {
   /// status: 1, after a line on standard error, if the node was forced to leave for good or an actor has not stopped in
   /// time. Only one node of a process may wait.
   int run();
+  /// For a batch job, instead of `run`: sends the remaining messages, leaves the cluster and stops all actors. Fails if
+  /// any message has become a dead letter since the node started, or if an actor has not stopped in time.
+  [[nodiscard]] result<void> finish();
   /// Ends a current or later `run`. Any thread or actor may call it.
   void stop() const noexcept;
 

@@ -9,6 +9,10 @@
 #include "muster/os/clock.hpp"
 #include "muster/runtime/programs.test.hpp"
 
+using number_or_text = std::variant<std::int16_t, std::string>;
+template <>
+inline constexpr std::string_view muster::message_name<number_or_text> = "test.node.number_or_text";
+
 namespace muster::cluster::testing {
 namespace {
 
@@ -35,6 +39,32 @@ TEST(a_node, is_not_frozen_by_more_blocking_asks_than_it_has_threads) {
     }
     ASSERT_TRUE(eventually([&] { return ended == askers; }, 2 * generous_timeout));
   }
+}
+
+TEST(a_node, takes_the_options_of_its_receptionist_from_code_and_from_properties) {
+  const muster::node node{{.properties = {{"cluster.receptionist.max-subscribers-total", "9"}}},
+                          {.receptionist = receptionist::options{}.max_subscribers_per_key(7)}};
+  EXPECT_EQ(node.receptionist().settings().max_subscribers_per_key, 7U);
+  EXPECT_EQ(node.receptionist().settings().max_subscribers_total, 9U);
+}
+
+TEST(a_node, reaches_another_nodes_actor_under_the_key_of_a_named_variant) {
+  const muster::cluster_key<number_or_text> key{"either"};
+  std::atomic<int> count{0};
+  const muster::node server{{}, {.log = nullptr}};
+  server.offer(key, [&](const number_or_text&) { ++count; });
+  muster::node client{{.seeds = {server.address()}}, {.log = nullptr}};
+  client.service(key).tell(std::string{"text"});
+  EXPECT_TRUE(client.finish());
+  EXPECT_TRUE(eventually([&] { return count == 1; }));
+}
+
+TEST(a_node, does_not_finish_successfully_with_undelivered_messages) {
+  muster::node job{{}, {.log = nullptr, .shutdown_timeout = 2s}};
+  job.service(missing_quotes).tell({});
+  const auto outcome = job.finish();
+  ASSERT_FALSE(outcome);
+  EXPECT_EQ(outcome.error().message, "not all messages were delivered (dead letters: 1 unreachable)");
 }
 
 TEST(a_node, does_not_always_send_its_first_request_to_the_same_instance) {

@@ -5,13 +5,9 @@
 namespace muster::testing {
 namespace {
 
-class a_change_of_hosts : public servers_and_callers {
+class a_change_of_hosts : public servers_and_either_caller {
  protected:
-  [[nodiscard]] actor_ref<page> tray_on(std::string_view node) const {
-    for (int key = 0;; ++key) {
-      if (trays_.node_of(std::to_string(key)).value().name == node) return trays_.ref(std::to_string(key));
-    }
-  }
+  [[nodiscard]] actor_ref<page> tray_on(const std::string& node) const { return trays_.ref(tray_key_on(node)); }
   std::vector<int> queue_pages(const actor_ref<page>& to, std::size_t count, std::chrono::milliseconds each) {
     std::vector<int> numbers(count);
     std::iota(numbers.begin(), numbers.end(), 0);
@@ -28,7 +24,7 @@ class a_change_of_hosts : public servers_and_callers {
     return numbers;
   }
 
-  const service_host tool_{add_caller("tool", /*is_guest=*/false)};
+  const service_host tool_{add_caller("tool", /*is_guest=*/GetParam())};
   const entities<page> trays_{tool_.system(), tool_.cluster(), "trays"};
   const cluster::singleton<page> chief_{tool_.system(), tool_.cluster(), tool_.receptionist(), chief_key};
   const std::string chief_host_{nodes_->ask("tool", chief_.ref(), page{}).value()};
@@ -39,8 +35,9 @@ class a_change_of_hosts : public servers_and_callers {
     printed_.clear();
   }
 };
+INSTANTIATE_TEST_SUITE_P(for_a, a_change_of_hosts, ::testing::Bool(), caller_kind);
 
-TEST_F(a_change_of_hosts, by_a_join_drops_no_queued_message) {
+TEST_P(a_change_of_hosts, by_a_join_drops_no_queued_message) {
   for (int key = 0; key < 20; ++key) queue_pages(trays_.ref(std::to_string(key)), 500, 100ms);
   nodes_->advance(1s);
   nodes_->add("d");
@@ -49,7 +46,7 @@ TEST_F(a_change_of_hosts, by_a_join_drops_no_queued_message) {
   EXPECT_EQ(printed_from("d").size(), 10'000U);
 }
 
-TEST_F(a_change_of_hosts, by_a_stop_hands_over_more_messages_than_may_wait) {
+TEST_P(a_change_of_hosts, by_a_stop_hands_over_more_messages_than_may_wait) {
   const auto numbers = queue_pages(tray_on("a"), 30'000, 2ms);
   nodes_->advance(1s);
   stop(host_of("a"));
@@ -57,7 +54,7 @@ TEST_F(a_change_of_hosts, by_a_stop_hands_over_more_messages_than_may_wait) {
   EXPECT_EQ(printed_from("a"), numbers);
 }
 
-TEST_F(a_change_of_hosts, gives_each_coroutine_of_a_singleton_the_whole_handover_timeout) {
+TEST_P(a_change_of_hosts, gives_each_coroutine_of_a_singleton_the_whole_handover_timeout) {
   const auto numbers = queue_pages(chief_.ref(), 5, 4s);
   nodes_->advance(2s);
   stop(host_of(chief_host_));
@@ -65,7 +62,7 @@ TEST_F(a_change_of_hosts, gives_each_coroutine_of_a_singleton_the_whole_handover
   EXPECT_EQ(printed_from(chief_host_), numbers);
 }
 
-TEST_F(a_change_of_hosts, by_a_kill_does_not_let_asks_wait_for_their_whole_timeout) {
+TEST_P(a_change_of_hosts, by_a_kill_does_not_let_asks_wait_for_their_whole_timeout) {
   std::array asks{tool_.system().ask(chief_.ref(), page{0, 20s}, 1min),
                   tool_.system().ask(tray_on(chief_host_), page{0, 20s}, 1min)};
   auto elsewhere = tool_.system().ask(tray_on(chief_host_ == "a" ? "b" : "a"), page{0, 8s}, 1min);
@@ -81,7 +78,7 @@ TEST_F(a_change_of_hosts, by_a_kill_does_not_let_asks_wait_for_their_whole_timeo
   EXPECT_TRUE(nodes_->wait_for(std::move(elsewhere)));
 }
 
-TEST_F(a_change_of_hosts, by_silence_fails_no_ask) {
+TEST_P(a_change_of_hosts, by_silence_fails_no_ask) {
   auto ask = tool_.system().ask(tray_on("a"), page{0, 14s}, 1min);
   nodes_->advance(1s);
   nodes_->pause("a", 10s);

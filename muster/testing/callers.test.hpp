@@ -3,6 +3,7 @@
 #include <map>
 #include <numeric>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ struct page {
   using reply = std::string;  ///< the node that has printed it
   int number{0};
   std::chrono::milliseconds takes{0};
+  std::string text{};
 };
 inline const service_key<page> printer_key{"printers"};
 inline const service_key<page> chief_key{"chief"};
@@ -54,7 +56,9 @@ class servers_and_callers : public ::testing::Test {
       if (node.name.size() != 1) return;
       const auto own = host.offer(printer_key, host.spawn<printer>("printer", std::string{}, node.name, &printed_));
       ASSERT_TRUE(topic<page>(host.receptionist(), "pages").subscribe(own));
-      entities<page>{node.system, node.cluster, "trays"}.host<printer>(node.name, &printed_);
+      const entities<page> trays{node.system, node.cluster, "trays", tray_options_};
+      trays_of_.insert_or_assign(node.name, trays);
+      if (tray_hosts_.empty() || tray_hosts_.contains(node.name)) trays.host<printer>(node.name, &printed_);
       cluster::singleton{node.system, node.cluster, host.receptionist(), chief_key}.host<printer>(std::string{},
                                                                                                   node.name, &printed_);
     };
@@ -70,17 +74,33 @@ class servers_and_callers : public ::testing::Test {
   result<listing<page>> find_printers(const service_host& host) {
     return nodes_->wait_for(host.receptionist().find_complete(printer_key));
   }
+  static actor_ref<page> printer_on(const service_host& host, const std::string& server) {
+    return host.receptionist().lookup(printer_key).all_refs[static_cast<std::size_t>(server.front() - 'a')];
+  }
   void stop(const service_host& host) {
     host.system().begin_shutdown();
     ASSERT_TRUE(nodes_->run_until([&] { return host.system().kernel()->has_stopped(); }, 10s));
+  }
+  /// The key of an entity on this server.
+  [[nodiscard]] std::string tray_key_on(const std::string& server) const {
+    for (int key = 0;; ++key) {
+      if (trays_of_.at(server).node_of(std::to_string(key)).value().name == server) return std::to_string(key);
+    }
   }
   [[nodiscard]] std::size_t printed_count() {
     return printed_["a"].size() + printed_["b"].size() + printed_["c"].size();
   }
 
   simulation_options options_;
+  placement_options tray_options_;
+  std::set<std::string> tray_hosts_;  // if empty, all servers
+  std::map<std::string, entities<page>> trays_of_;
   printed_pages printed_;
   std::optional<simulated_cluster> nodes_;
 };
+
+/// For the tests that run with a member and with a guest as the caller. The parameter is true for a guest.
+class servers_and_either_caller : public servers_and_callers, public ::testing::WithParamInterface<bool> {};
+inline std::string caller_kind(const ::testing::TestParamInfo<bool>& run) { return run.param ? "guest" : "member"; }
 
 }  // namespace muster::testing

@@ -3,12 +3,11 @@
 namespace muster::testing {
 namespace {
 
-class a_new_caller : public servers_and_callers, public ::testing::WithParamInterface<bool> {
+class a_new_caller : public servers_and_either_caller {
  protected:
   service_host tool_{add_caller("tool", /*is_guest=*/GetParam())};
 };
-INSTANTIATE_TEST_SUITE_P(receptionist, a_new_caller, ::testing::Bool(),
-                         [](const auto& run) { return run.param ? "guest" : "member"; });
+INSTANTIATE_TEST_SUITE_P(receptionist, a_new_caller, ::testing::Bool(), caller_kind);
 
 TEST_P(a_new_caller, does_not_take_an_early_listing_for_complete) {
   EXPECT_FALSE(tool_.receptionist().lookup(printer_key).is_complete());
@@ -84,6 +83,101 @@ TEST_F(a_new_member, that_is_the_restarted_only_seed_does_not_take_itself_for_th
       EXPECT_EQ(printed_count(), 3U);
     }
   }
+}
+
+TEST_F(a_new_member, that_is_a_restarted_seed_does_not_start_a_second_singleton) {
+  options_.nodes.may_be_seed = true;
+  for (const std::vector<std::string>& seeds : {std::vector<std::string>{"a"}, {"a", "b"}}) {
+    options_.nodes.seeds = seeds;
+    start_servers();
+    for (const std::string& seed : seeds) stop(host_of(seed));
+    nodes_->advance(1s);
+    for (const std::string& seed : seeds) nodes_->restart(seed);
+    nodes_->add("d");
+    EXPECT_EQ(find_printers(host_of("d")).value().refs.size(), 4U);
+    nodes_->advance(5s);
+    for (const std::string& name : {seeds.front(), seeds.back(), std::string{"d"}}) {
+      EXPECT_TRUE((*nodes_)[name].log.values("singleton_started", "name").empty()) << name;
+    }
+  }
+}
+
+TEST_F(a_new_member, that_is_a_restarted_seed_is_called_by_a_member_that_has_never_met_it) {
+  options_.nodes.seeds = {"a", "b"};
+  options_.nodes.may_be_seed = true;
+  start_servers();
+  stop(host_of("b"));
+  nodes_->restart("c");
+  nodes_->advance(1s);
+  stop(host_of("a"));
+  nodes_->restart("b");
+  nodes_->advance(500ms);
+  EXPECT_EQ(host_of("b").cluster()->why_not_ready(), "");
+  EXPECT_EQ(host_of("b").receptionist().lookup(printer_key).refs.size(), 2U);
+}
+
+TEST_F(a_new_member, waits_as_long_as_the_seed_that_it_joins_and_then_handles_its_early_requests) {
+  options_.nodes.seeds = {"a"};
+  options_.nodes.may_be_seed = true;
+  start_servers(/*age=*/0s);
+  auto early = host_of("b").system().ask(trays_of_.at("b").ref("1"), page{});
+  nodes_->advance(1400ms);
+  EXPECT_NE(host_of("b").cluster()->why_not_ready(), "");
+  EXPECT_EQ(printed_count(), 0U);
+  EXPECT_TRUE(nodes_->wait_for(std::move(early), 200ms));
+}
+
+TEST_F(a_new_member, that_stops_at_once_does_not_lose_its_message_for_a_host_that_is_still_waiting) {
+  options_.nodes.may_be_seed = true;
+  tray_hosts_ = {"d"};
+  start_servers(/*age=*/500ms);
+  nodes_->add("d");
+  trays_of_.at("b").tell("1", {7});
+  stop(host_of("b"));
+  nodes_->advance(1s);
+  EXPECT_EQ(printed_["d"], std::vector{7});
+}
+
+TEST_F(a_new_member, that_is_alone_and_stops_during_its_wait_still_handles_its_messages) {
+  options_.nodes.may_be_seed = true;
+  nodes_.emplace(
+      std::vector<std::string>{"a"}, [](simulated_node&) {}, options_);
+  const entities<page> trays{(*nodes_)["a"].system, (*nodes_)["a"].cluster, "trays"};
+  trays.host<printer>("a", &printed_);
+  trays.tell("1", {7});
+  stop(host_of("a"));
+  EXPECT_EQ(printed_["a"], std::vector{7});
+}
+
+TEST_F(a_new_member, that_is_killed_before_its_program_is_ready_takes_no_backlog_with_it) {
+  options_.nodes.holds_readiness = true;
+  start_servers();
+  EXPECT_TRUE(nodes_->ask("a", trays_of_.at("a").ref("1"), page{})) << "the first host does not wait";
+  for (const char* server : {"a", "b", "c"}) host_of(server).cluster()->set_ready();
+  for (int i = 0; i < 1000; ++i) trays_of_.at("a").tell(std::to_string(i % 20), {i, 100ms});
+  nodes_->add("d");
+  nodes_->advance(2s);
+  nodes_->restart("d");
+  nodes_->advance(10s);
+  EXPECT_EQ(printed_count(), 1001U);
+  host_of("d").cluster()->set_ready();
+  nodes_->advance(50ms);
+  for (int key = 0; key < 20; ++key) trays_of_.at("a").tell(std::to_string(key), {});
+  nodes_->advance(50ms);
+  EXPECT_FALSE(printed_["d"].empty());
+}
+
+TEST_F(a_new_member, repeats_no_unchanged_listing_if_its_receptionist_is_told_so) {
+  nodes_.emplace(std::vector<std::string>{"a", "b"}, [](simulated_node& node) {
+    receptionist::start(node.system, node.cluster, receptionist::options{}.repeat_when_complete(false));
+  });
+  const auto seen = std::make_shared<std::vector<bool>>();
+  const auto reader = host_of("b").spawn<listing<page>>(
+      "reader", [seen](const listing<page>& got) { seen->push_back(got.is_complete()); });
+  host_of("b").receptionist().tell(receptionist::subscribe{printer_key, reader});
+  EXPECT_TRUE(find_printers(host_of("b")));
+  nodes_->advance(1s);
+  EXPECT_EQ(*seen, std::vector{false});
 }
 
 TEST_F(a_new_member, is_not_ready_while_its_program_holds_that_back) {

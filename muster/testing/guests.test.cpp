@@ -13,8 +13,10 @@ class a_guest : public servers_and_callers {
   }
   static std::string gateway_of(const service_host& guest) { return guest.cluster()->members()->gateway; }
   static std::string other_than(const std::string& server) { return server == "a" ? "b" : "a"; }
-  static actor_ref<page> printer_on(const service_host& host, const std::string& server) {
-    return host.receptionist().lookup(printer_key).all_refs[static_cast<std::size_t>(server.front() - 'a')];
+  std::size_t backlog_bytes(const std::string& server) {
+    const std::string metrics = host_of(server).cluster()->metrics();
+    const std::string name = "\nmuster_cluster_guest_backlog_bytes ";
+    return static_cast<std::size_t>(std::stod(metrics.substr(metrics.find(name) + name.size())));
   }
   bool has_metric(const std::string& server, const std::string& line) {
     return host_of(server).cluster()->metrics().find("\nmuster_cluster_" + line + "\n") != std::string::npos;
@@ -98,16 +100,84 @@ TEST_F(a_guest, that_is_cut_off_knows_that_and_stays_ready_and_keeps_its_watches
   EXPECT_TRUE(nodes_->run_until([&] { return *ended; }, 1s));
 }
 
+constexpr std::size_t mebibyte = std::size_t{1024} * 1024;
+
 TEST_F(a_guest, that_floods_an_actor_waits_while_others_are_served) {
+  options_.nodes.guest_backlog_bytes_max = mebibyte;
   const auto guest = add_guest();
   std::vector<int> numbers(20'000);
   std::iota(numbers.begin(), numbers.end(), 1);
-  for (const int number : numbers) printer_on(guest, "b").tell({number, 2ms});
+  for (const int number : numbers) printer_on(guest, "b").tell({number, number == 1 ? 40s : 1ms});
   nodes_->advance(5s);
-  EXPECT_EQ(nodes_->ask("a", printer_on(host_of("a"), "b"), page{}, 2s), "b");
-  nodes_->advance(60s);
+  EXPECT_NEAR(static_cast<double>(backlog_bytes("b")), mebibyte, 0.3 * mebibyte);
+  const auto other = add_guest("other");
+  const entities<page> trays{other.system(), other.cluster(), "trays"};
+  EXPECT_EQ(nodes_->ask("other", trays.ref(tray_key_on("b")), page{}, 50ms), "b");
+  nodes_->advance(90s);
   std::erase(printed_["b"], 0);
   EXPECT_TRUE(printed_["b"] == numbers) << printed_["b"].size();
+  EXPECT_EQ(backlog_bytes("b"), 0U);
+}
+
+TEST_F(a_guest, is_served_although_the_floods_of_others_have_reached_the_total_limit) {
+  options_.nodes.seeds = {"a"};
+  options_.nodes.guest_backlog_total_bytes_max = 4 * mebibyte;
+  for (const char* name : {"one", "two", "three"}) {
+    const auto flooder = add_guest(name);
+    const entities<page> trays{flooder.system(), flooder.cluster(), "trays"};
+    ASSERT_TRUE(nodes_->ask(name, trays.ref("first"), page{}));
+    const auto stuck = trays.ref(tray_key_on("b"));
+    for (int i = 0; i < 12'000; ++i) stuck.tell({i, 1h});
+    nodes_->advance(1s);
+    EXPECT_EQ(flooder.system().dead_letters().count(), 0U);
+  }
+  EXPECT_NEAR(static_cast<double>(backlog_bytes("a")), 2.5 * mebibyte, 0.5 * mebibyte);
+  EXPECT_TRUE(trays_of_.at("a").ref(tray_key_on("c")).has_room()) << "the proxy can still send its own messages";
+  EXPECT_EQ(nodes_->ask("guest", printer_on(add_guest(), "a"), page{}, 50ms), "a");
+}
+
+TEST_F(a_guest, sends_through_a_proxy_that_knows_no_request_to_attach) {
+  const auto guest = add_guest();
+  actor_system& gateway = host_of(gateway_of(guest)).system();
+  gateway.spawn_system<int>({.name = "entities/old"}, [](int) {});
+  gateway.spawn_system<printer>({.name = "entities/old/1"}, std::string{}, "old", &printed_);
+  entities<page>{guest.system(), guest.cluster(), "old"}.tell("1", {7});
+  stop(guest);
+  nodes_->advance(1s);
+  EXPECT_EQ(printed_["old"], std::vector{7});
+  EXPECT_EQ(guest.system().dead_letters().count(), 0U);
+}
+
+TEST_F(a_guest, learns_of_the_messages_that_have_expired_at_its_proxy) {
+  options_.nodes.seeds = {"a"};
+  tray_hosts_ = {"b"};
+  const auto guest = add_guest();
+  const entities<page> trays{guest.system(), guest.cluster(), "trays"};
+  for (int i = 0; i < 4500; ++i) trays.tell("1", {i, 1h});
+  nodes_->advance(1s);
+  nodes_->kill("b");
+  nodes_->advance(31s);
+  EXPECT_GT(guest.system().dead_letters().count(), 0U);
+  EXPECT_EQ(guest.system().dead_letters().count(), host_of("a").system().dead_letters().count());
+}
+
+TEST_F(a_guest, learns_that_its_proxy_has_died_with_its_messages) {
+  const auto guest = add_guest();
+  entities<page>{guest.system(), guest.cluster(), "trays"}.tell("1", {});
+  nodes_->advance(1s);
+  nodes_->kill(gateway_of(guest));
+  nodes_->advance(1s);
+  EXPECT_EQ(guest.system().dead_letters().count(dead_letter_reason::may_have_arrived), 1U);
+}
+
+TEST_F(a_guest, that_has_lost_its_only_seed_does_not_let_an_ask_to_an_entity_wait_for_its_whole_timeout) {
+  options_.nodes.seeds = {"a"};
+  const auto guest = add_guest();
+  auto answer =
+      guest.system().ask(entities<page>{guest.system(), guest.cluster(), "trays"}.ref("1"), page{0, 30s}, 1min);
+  nodes_->advance(1s);
+  nodes_->kill("a");
+  EXPECT_EQ(nodes_->wait_for(std::move(answer), 5s).error().code, errc::unavailable);
 }
 
 TEST_F(a_guest, that_hangs_stalls_no_move_and_loses_its_place) {

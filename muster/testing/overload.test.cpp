@@ -237,7 +237,7 @@ TEST_P(under_load, entities_with_blocking_writes_answer_in_time_at_twice_their_c
 }
 
 TEST_P(under_load, entities_that_also_load_their_state_answer_in_time) {
-  EXPECT_GE(answered(load(writers<job>(/*loads=*/true), 2, 10ms, 8s), /*first=*/1000), 240U) << "of 300";
+  EXPECT_GE(answered(load(writers<job>(/*loads=*/true), 2, 10ms, 20s), /*first=*/1000), 1200U) << "of 1500";
 }
 
 TEST_P(under_load, a_request_that_needs_no_blocking_thread_is_not_refused_for_them) {

@@ -47,11 +47,23 @@ struct journal : actor_of<memo> {
   std::vector<int>* numbers;
 };
 
+/// From this random seed on, the sending node c is a guest.
+constexpr std::uint64_t first_guest_seed = 100;
+
 class a_request : public ::testing::TestWithParam<std::uint64_t> {
  protected:
   using future = std::future<result<std::string>>;
 
-  a_request() { nodes_.advance(5s); }
+  a_request() {
+    add_sender("c");
+    nodes_.advance(5s);
+    (void)hosts_.at("c").receptionist().lookup(job_key);  // a guest follows a key from its first use
+    (void)hosts_.at("c").receptionist().lookup(memo_key);
+  }
+
+  void add_sender(const std::string& name) {
+    GetParam() >= first_guest_seed ? nodes_.add_guest(name) : nodes_.add(name);
+  }
 
   /// The worker takes the job's time, and answers with its node's name.
   actor_ref<job> offer(const std::string& name, const spawn_options& options = {}) {
@@ -100,7 +112,7 @@ class a_request : public ::testing::TestWithParam<std::uint64_t> {
   std::vector<duration> time_left_;
   std::vector<int> memos_;
   std::map<std::string, service_host> hosts_;
-  testing::simulated_cluster nodes_{{"a", "b", "c"},
+  testing::simulated_cluster nodes_{{"a", "b"},
                                     [this](testing::simulated_node& node) {
                                       hosts_.insert_or_assign(node.name, service_host{node.system, node.cluster});
                                     },
@@ -108,6 +120,7 @@ class a_request : public ::testing::TestWithParam<std::uint64_t> {
 };
 
 INSTANTIATE_TEST_SUITE_P(seeds, a_request, ::testing::Range<std::uint64_t>(1, 4));
+INSTANTIATE_TEST_SUITE_P(of_a_guest, a_request, ::testing::Range(first_guest_seed, first_guest_seed + 2));
 
 // --- deadlines ---
 
@@ -339,10 +352,10 @@ TEST_P(a_request, calls_its_callback_once) {
 
 TEST_P(a_request, goes_to_an_instance_of_its_own_node_if_the_router_prefers_that) {
   offer("a");
-  const auto workers = hosts_.at("c").service(job_key, {.prefers_local = true});
+  const auto workers = hosts_.at("b").service(job_key, {.prefers_local = true});
   EXPECT_EQ(wait(workers.ask(job{})), "a");
-  offer("c");
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(wait(workers.ask(job{})), "c");
+  offer("b");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(wait(workers.ask(job{})), "b");
 }
 
 TEST_P(a_request, that_throws_does_not_end_a_service_with_options_unless_they_say_so) {
@@ -356,6 +369,7 @@ TEST_P(a_request, that_throws_does_not_end_a_service_with_options_unless_they_sa
 
 using a_told_message = a_request;
 INSTANTIATE_TEST_SUITE_P(seeds, a_told_message, ::testing::Range<std::uint64_t>(1, 4));
+INSTANTIATE_TEST_SUITE_P(of_a_guest, a_told_message, ::testing::Range(first_guest_seed, first_guest_seed + 2));
 
 TEST_P(a_told_message, waits_for_the_first_instance_and_is_not_passed_by_later_ones) {
   const auto memos = hosts_.at("c").service(memo_key);
@@ -391,7 +405,7 @@ TEST_P(a_told_message, does_not_wait_for_a_key_that_has_had_an_instance) {
 
 TEST_P(a_told_message, arrives_from_a_program_that_starts_tells_and_ends) {
   offer_memos("a");
-  nodes_.add("d");
+  add_sender("d");
   hosts_.at("d").service(memo_key).tell({1});
   nodes_["d"].system.begin_shutdown();
   nodes_.advance(6s);
@@ -423,8 +437,8 @@ TEST_P(a_told_message, that_is_large_is_neither_lost_nor_passed_when_a_singleton
   actor_ref<memo> target;
   for (const auto& [name, host] : hosts_) {
     const cluster::singleton one{host.system(), host.cluster(), host.receptionist(), memo_key};
-    one.host<journal>(&memos_);
-    if (name == "b") target = one.ref();
+    if (!host.is_guest()) one.host<journal>(&memos_);
+    if (name == "b" || host.is_guest()) target = one.ref();
   }
   nodes_.advance(5s);
   nodes_.network().bytes_per_second = 2'000'000;

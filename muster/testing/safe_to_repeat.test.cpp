@@ -48,8 +48,10 @@ class an_unhandled_request : public ::testing::TestWithParam<std::string> {
  protected:
   using future = std::future<result<int>>;
 
+  an_unhandled_request() { nodes_.add_guest("guest"); }
+
   void start_entities(const placement_options& options, bool has_host = true) {
-    for (const char* name : {"a", "b", "c"}) {
+    for (const char* name : {"a", "b", "c", "guest"}) {
       entities_.emplace(name, entities<request>{nodes_[name].system, nodes_[name].cluster, "server", options});
     }
     if (has_host) entities_.at("a").host<server>(&begun_);
@@ -86,7 +88,7 @@ class an_unhandled_request : public ::testing::TestWithParam<std::string> {
   testing::simulated_cluster nodes_{{"a", "b", "c"}, [](testing::simulated_node&) {}};
 };
 
-INSTANTIATE_TEST_SUITE_P(from, an_unhandled_request, ::testing::Values("a", "c"));
+INSTANTIATE_TEST_SUITE_P(from, an_unhandled_request, ::testing::Values("a", "c", "guest"));
 
 TEST_P(an_unhandled_request, in_the_mailbox_of_an_actor_that_stops_is_safe_to_repeat) {
   start_entities({});

@@ -22,8 +22,8 @@ std::string ledger::record_handled(std::size_t number, const std::string& server
   if (!sent.servers.insert(server).second || (sent.servers.size() > 1 && !is_for_all(sent.taken))) {
     return fmt::format("message {} is handled twice", number);
   }
-  // The guarantees, "Guests": a guest's messages for entities keep their order only while its proxy stays.
-  const bool keeps_order = !is_ask(sent.taken) && (sent.taken != way::entity_tell || weather_ == weather::calm);
+  // The guarantees, "Guests": a guest's messages for entities keep their order unless its proxy fails.
+  const bool keeps_order = !is_ask(sent.taken) && (sent.taken != way::entity_tell || weather_ != weather::faults);
   const std::size_t last = std::exchange(last_numbers_[{sent.caller, sent.taken, server}], number);
   return keeps_order && last > number ? fmt::format("message {} is handled after {}", number, last) : "";
 }

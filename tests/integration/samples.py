@@ -1,4 +1,4 @@
-"""The programs in the first two guides print what the pages say, and behave as a `muster::node` should.
+"""The programs in the guides to actors print what the pages say, and behave as a `muster::node` should.
 
 cmake/samples.cmake builds them. This file imports nothing of the grid, because a build of the library runs it too.
 """
@@ -6,6 +6,7 @@ cmake/samples.cmake builds them. This file imports nothing of the grid, because 
 import os
 import re
 import signal
+import socket
 import subprocess
 import tempfile
 import time
@@ -69,6 +70,31 @@ class SamplesTest(unittest.TestCase):
             process.send_signal(number)
             self.assertEqual(process.communicate(timeout=PATIENCE_S), ("", ""))
             self.assertEqual(process.returncode, 0)
+
+    def test_a_wrong_seed_does_not_abort_a_program(self):
+        closed = self.enterContext(socket.socket())
+        closed.bind(("127.0.0.1", 0))
+        options = ["--guest", "--seed", f"127.0.0.1:{closed.getsockname()[1]}"]
+        for process in [self.start(sample(page), *options) for page in ("receptionist", "guests")]:
+            self.assertRegex(process.communicate(timeout=PATIENCE_S)[1], "(?m)^error: .*no seed admits this guest")
+            self.assertEqual(process.returncode, 1)
+
+    def test_the_batch_job_exits_with_an_error_unless_it_has_delivered_all_lines(self):
+        printer = self.start(sample(number=2))
+        address = re.fullmatch(r"\S+ listens: (.*)\n", printer.stderr.readline())[1]
+        self.assertEqual(printer.stdout.readline(), "a test page\n")
+        for is_printer_killed in (False, True):
+            job = self.enterContext(subprocess.Popen([sample("guests"), "--seed", address], stdin=subprocess.PIPE,
+                                                     stderr=subprocess.PIPE, text=True))
+            print("first", file=job.stdin, flush=True)
+            self.assertEqual(printer.stdout.readline(), "first\n")
+            if is_printer_killed:
+                printer.kill()
+                printer.wait()
+            errors = job.communicate("last\n", timeout=PATIENCE_S)[1]
+            self.assertEqual(printer.stdout.readline(), "" if is_printer_killed else "last\n")
+            self.assertEqual(job.returncode, int(is_printer_killed), errors)
+            self.assertEqual("error: not all messages were delivered" in errors, is_printer_killed)
 
     def test_help_names_the_options(self):
         result = run(sample(), "--name", "anna", "--help")

@@ -9,7 +9,7 @@ import unittest
 from support.bad_network import BadNetwork
 from support.forgetful_firewall import ForgetfulFirewall
 from support.grid import wait_until
-from support.members import PATIENT, Member, MemberTest, once_each
+from support.members import PATIENT, Member, MemberTest
 from support.receptionists import Cluster
 
 COUNT = 10_000 if os.environ.get("MUSTER_SANITIZED") else 300_000
@@ -30,6 +30,12 @@ class SlowLine(ForgetfulFirewall):
 
 
 class LinkTest(MemberTest):
+    sender_properties = {}
+
+    def start_nodes(self, names, network=None):
+        """Starts the receiver, which has the first name, and the senders."""
+        return self.start_members(names, PATIENT, network)
+
     def start_sink(self, receiver, senders):
         receiver.do("sink")
         for sender in senders:
@@ -41,9 +47,9 @@ class LinkTest(MemberTest):
         receiver, sender = Member(cluster, "A"), Member(cluster, "B")
         proxy = self.enterContext(proxy_class(receiver.port))
         receiver.properties["cluster.published"] = f"tcp -h 127.0.0.1 -p {proxy.port}"
+        sender.properties.update(self.sender_properties)
         for member in (receiver, sender):
             member.join()
-        sender.wait_value("reachable", once_each([receiver, sender]))
         self.start_sink(receiver, [sender])
         receiver.do("release")
         return receiver, sender, proxy
@@ -54,7 +60,7 @@ class LinkTest(MemberTest):
         self.assertEqual([sender.do("dead-letters") for sender in senders], [0] * len(senders))
 
     def test_eight_senders_that_wait_for_room_lose_no_message(self):
-        receiver, *senders = self.start_members("ABCDEFGHI", PATIENT)
+        receiver, *senders = self.start_nodes("ABCDEFGHI")
         self.start_sink(receiver, senders)
         receiver.do("release")
         for sender in senders:
@@ -62,7 +68,7 @@ class LinkTest(MemberTest):
         self.assert_all_arrive(receiver, senders, 8 * COUNT)
 
     def test_a_stuck_actor_stops_its_sender_and_delays_no_other_actor(self):
-        receiver, sender = self.start_members("AB", PATIENT)
+        receiver, sender = self.start_nodes("AB")
         self.start_sink(receiver, [sender])
         sender.do(f"stream {COUNT}")
         wait_until(lambda: sender.do("streamed")["waits"], "the sender finds no room")
@@ -81,7 +87,7 @@ class LinkTest(MemberTest):
 
     def test_a_network_that_drops_frames_loses_no_message(self):
         network = self.enterContext(BadNetwork())
-        receiver, sender = self.start_members("AB", PATIENT, network)
+        receiver, sender = self.start_nodes("AB", network)
         self.start_sink(receiver, [sender])
         receiver.do("release")
         network.loss = 0.1
@@ -99,6 +105,18 @@ class LinkTest(MemberTest):
         self.assertEqual(receiver.do("streamed")["handled"], 0)
         line.is_fast = True
         self.assert_all_arrive(receiver, [sender], 1)
+
+
+class GuestLinkTest(LinkTest):
+    sender_properties = {"cluster.guest": "true"}
+
+    def start_nodes(self, names, network=None):
+        nodes = self.start_members(names[0], PATIENT, network)
+        for name in names[1:]:
+            nodes.append(Member(self.cluster, name))
+            nodes[-1].properties.update(self.sender_properties)
+            nodes[-1].join()
+        return nodes
 
 
 if __name__ == "__main__":

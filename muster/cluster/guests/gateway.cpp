@@ -115,7 +115,8 @@ bool gateway::has_callers() const {
 
 gateway_figures gateway::figures() const {
   const auto ways = running();
-  return {ways ? ways->line_count() : 0, options_.guests_max, ways ? ways->refusal_count() : 0};
+  if (!ways) return {.limit = options_.guests_max};
+  return {ways->line_count(), options_.guests_max, ways->refusal_count(), ways->backlog_bytes()};
 }
 
 }  // namespace muster::cluster::guests

@@ -15,6 +15,7 @@ struct gateway_figures {
   std::size_t connected{0};
   std::size_t limit{0};
   std::uint64_t refused{0};
+  std::size_t backlog_bytes{0};
 };
 
 /// All that a member's node knows of guests. It starts a `relay` and a `gateway_actor` when it first hears of a guest,

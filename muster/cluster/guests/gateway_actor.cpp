@@ -60,7 +60,7 @@ gateway_actor::gateway_actor(std::reference_wrapper<actor_system> system, option
     : tunnel_actor{system, std::move(settings), std::move(self), ways->links(), std::move(incoming)},
       member_{std::move(member)},
       relay_{std::move(ways)} {
-  if (member_->is_shutting_down || member_->was_asked_to_leave) exchange_.paths().handle_leaving();
+  if (is_leaving()) exchange_.paths().handle_leaving();
 }
 
 void gateway_actor::on_stop(context& self) {
@@ -77,6 +77,13 @@ void gateway_actor::handle_input(context& /*self*/, node_message& message) {
                         [&](const looked_up& found) { handle_answer(found); },
                         [&](const member_leaves&) { exchange_.paths().handle_leaving(); }, [](const auto&) {}},
              std::get<node_input::about_guests>(message).content);
+}
+
+void gateway_actor::handle_traffic(const link_traffic& traffic) {
+  if (!is_leaving() || (traffic.received == 0 && !traffic.is_receiving)) return;
+  member_->tell(node_input::about_guests{late_traffic{{.is_receiving = traffic.is_receiving,
+                                                       .has_received_tell = traffic.has_received_tell,
+                                                       .has_received_request = traffic.has_received_request}}});
 }
 
 instant gateway_actor::advance(context& self) {

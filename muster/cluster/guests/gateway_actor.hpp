@@ -33,9 +33,11 @@ class gateway_actor final : public tunnel_actor {
   void handle_input(context& self, node_message& message) override;
   void handle_notice(context& self, const actor_node& peer, notice& received) override;
   void handle_lost_notice(const actor_node& peer) override;
+  void handle_traffic(const link_traffic& traffic) override;
   instant advance(context& self) override;
   send_outcome send_frame(const std::string& peer, byte_view frame) override { return relay_->send(peer, frame); }
 
+  [[nodiscard]] bool is_leaving() const noexcept { return member_->is_shutting_down || member_->was_asked_to_leave; }
   void handle_answer(const looked_up& found);
   void handle_changes(const cluster_changed& update);
   void inform(const std::string& guest, const notice_content& content);

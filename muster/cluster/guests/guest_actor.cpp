@@ -89,6 +89,11 @@ class guest_actor final : public tunnel_actor {
     if (visit != nullptr && visit->gateway == peer) reader_->handle_connection_lost(visit->line);
   }
 
+  void handle_lost(const lost_message& message) override {
+    if (message.reason == dead_letter_reason::unhandled) listeners_.handle_unhandled(message.to);
+    tunnel_actor::handle_lost(message);
+  }
+
   // --- the end ---
 
   void leave(std::function<void()> when_left) {
@@ -215,7 +220,7 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
   std::rotate(settings.seeds.begin(),
               settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())),
               settings.seeds.end());
-  // Members take a guest's messages only as fast as they handle them, so its last ones may need the stop's whole time.
+  // A guest's last messages may have to wait for another gateway or for its quota, so they get the stop's whole time.
   settings.drain_timeout = settings.link_timeout;
 
   const auto reader = std::make_shared<line_reader>(self.name, state, incoming);

@@ -24,6 +24,12 @@ void guest_listeners::handle(const node_input::run_callback& input) {
   call_user_code([&] { input.callback(*this); });
 }
 
+void guest_listeners::handle_unhandled(const actor_address& receiver) const {
+  const auto sender = std::ranges::find(listeners_.tenants, receiver.path, &any_ref::path);
+  if (sender == listeners_.tenants.end()) return;
+  if (const auto tenant = sender->as<tenant_absent>()) tenant->tell({receiver.node});
+}
+
 void guest_listeners::publish(const guest_view::effects& effects) {
   if (effects.members_changed) {
     const auto current = std::make_shared<const member_snapshot>(view_.snapshot());

@@ -19,6 +19,9 @@ class guest_listeners final : private registrations {
   void handle(const node_input::add_tenant& input);
   void handle(const node_input::run_callback& input);
 
+  /// If a tenant has sent the refused message, that tenant gets `tenant_absent`.
+  void handle_unhandled(const actor_address& receiver) const;
+
   void publish(const guest_view::effects& effects);
   /// Calls `on_done` on any thread, when the tenants have sent the messages that wait in them.
   void hand_over(std::function<void()> on_done);

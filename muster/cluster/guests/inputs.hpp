@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/ready.hpp"
 
 namespace muster::cluster::guests {
 
@@ -16,6 +17,10 @@ namespace muster::cluster::guests {
 /// A guest talks to a member of which this node does not know whether it is old.
 struct release_wanted {
   actor_node member;
+};
+/// Messages of guests have arrived while the node leaves.
+struct late_traffic {
+  link_traffic received;
 };
 
 // --- For its gateway. ---
@@ -58,7 +63,7 @@ struct keys_wanted {
   std::shared_ptr<std::promise<std::vector<key_count>>> answer;
 };
 
-using any_input = std::variant<release_wanted, guest_left, cluster_changed, looked_up, member_leaves, welcomed,
-                               line_failed, sought, key_wanted, keys_wanted>;
+using any_input = std::variant<release_wanted, late_traffic, guest_left, cluster_changed, looked_up, member_leaves,
+                               welcomed, line_failed, sought, key_wanted, keys_wanted>;
 
 }  // namespace muster::cluster::guests

@@ -160,7 +160,8 @@ relay::contact* relay::add_contact(tables& locked, const actor_node& guest) cons
   auto keeper = links_->actor.with([](const auto& ref) { return ref; });
   if (!keeper || locked.contacts.size() >= contacts_max) return nullptr;
   links_->links.with([&](node_state::link_map& links) {
-    links.try_emplace(guest.name, make_link(options_, *links_, std::move(keeper), self_, {guest, guest.name}));
+    links.try_emplace(guest.name, make_link(options_, *links_, std::move(keeper), self_, {guest, guest.name},
+                                            std::make_unique<quota>(options_, backlog_bytes_)));
   });
   return &locked.contacts.emplace(guest.name, contact{.guest = guest, .expires_at = system_.now() + seek_timeout})
               .first->second;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/cluster/guests/quota.hpp"
 #include "muster/cluster/guests/wire.hpp"
 #include "muster/cluster/route.hpp"
 
@@ -35,6 +36,7 @@ class relay {
 
   [[nodiscard]] bool is_gateway_of(const std::string& guest, std::uint64_t visit) const;
   [[nodiscard]] std::size_t line_count() const;
+  [[nodiscard]] std::size_t backlog_bytes() const noexcept { return *backlog_bytes_; }
   [[nodiscard]] std::uint64_t refusal_count() const noexcept { return refusal_count_; }
   [[nodiscard]] const std::shared_ptr<node_state>& links() const noexcept { return links_; }
 
@@ -82,6 +84,7 @@ class relay {
   const std::shared_ptr<node_state> links_;
   const frame_receiver packets_;
   actor_kernel::guarded<tables> tables_;  // nothing is sent under its lock
+  const std::shared_ptr<quota::counter> backlog_bytes_{std::make_shared<quota::counter>(0)};  // of all guests
   std::atomic<std::uint64_t> refusal_count_{0};
 };
 

@@ -41,7 +41,7 @@ tunnel_actor::tunnel_actor(actor_system& system, options settings, actor_node se
                  .self = self_,
                  .actors = actors_,
                  .on_lost = [this](const lost_message& message) { handle_lost(message); },
-                 .on_traffic = [](const link_traffic&) {},
+                 .on_traffic = [this](const link_traffic& traffic) { handle_traffic(traffic); },
                  .on_control =
                      [this](const actor_node& peer, byte_view envelope) {
                        (void)actors_.handle_link_control(peer, envelope, system_.now());

@@ -25,6 +25,8 @@ class tunnel_actor : public actor<node_message> {
   virtual void handle_input(context& self, node_message& message) = 0;
   virtual void handle_notice(context& self, const actor_node& peer, notice& received) = 0;
   virtual void handle_lost_notice(const actor_node& peer) = 0;
+  virtual void handle_lost(const lost_message& message);
+  virtual void handle_traffic(const link_traffic& /*traffic*/) {}
   /// Does what is due, and returns when to call it again at the latest.
   virtual instant advance(context& self) = 0;
   [[nodiscard]] virtual send_outcome send_frame(const std::string& peer, byte_view frame) = 0;
@@ -44,7 +46,6 @@ class tunnel_actor : public actor<node_message> {
  private:
   class tunnel;
 
-  void handle_lost(const lost_message& message);
   void apply_effects(context& self);
 
   timer_id timer_;

@@ -85,7 +85,7 @@ void add_stream_commands(member& self) {
     return "null";
   };
   self.commands["echo"] = [&self](const std::string&) {
-    const auto echo = self.services.lookup(echo_key).refs[0];
+    const auto echo = self.services.find_complete(echo_key).get().value().refs[0];
     return self.system.ask(echo, echo_request{}, std::chrono::seconds{10}).get() ? "true" : "false";
   };
   self.commands["streamed"] = [state](const std::string&) {

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "muster/cluster/tenant.hpp"
+#include "muster/placement/ownership.hpp"
+#include "muster/placement/proxy_messages.hpp"
+
+namespace muster::placement {
+
+/// The guests that send through this member's region. It does no I/O. Internal to this folder.
+///
+///     attaching -> attached -> detaching -> confirming -> (forgotten)
+///
+/// A guest is detached when all of its messages are forwarded, and the peers have confirmed a status after that. The
+/// status passes none of the forwarded messages, so those have arrived.
+class proxy {
+ public:
+  void handle_request(const proxy_request& request);
+  void handle_guest_gone(const actor_node& guest) { guests_.erase(guest); }
+  void handle_news(const cluster::tenant_news& update);
+  void handle_lost_tell(std::size_t slot) { newly_lossy_.set(slot); }
+
+  /// These detaching guests have no message left here. Returns true if `core` has a new status to send.
+  [[nodiscard]] bool detach(const std::set<actor_node>& released, ownership& core);
+  /// Returns the statuses to send.
+  [[nodiscard]] std::vector<std::pair<actor_node, proxy_status>> poll_effects(const ownership& core);
+
+  [[nodiscard]] bool has_attached_guests() const { return has(stage::attaching) || has(stage::attached); }
+  [[nodiscard]] std::set<actor_node> detaching_guests() const;
+  [[nodiscard]] bool awaits_confirmation() const { return has(stage::confirming); }
+
+ private:
+  enum class stage : std::uint8_t { attaching, attached, detaching, confirming };
+  struct guest_state {
+    stage current{stage::attaching};
+    std::uint64_t version{0};  ///< of the status that the peers must confirm
+    slot_set lossy{};
+  };
+
+  [[nodiscard]] bool has(stage wanted) const;
+
+  std::map<actor_node, guest_state> guests_;
+  slot_set newly_lossy_;
+  proxy_status status_;
+  proxy_status sent_status_;
+};
+
+}  // namespace muster::placement

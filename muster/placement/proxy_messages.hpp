@@ -1,0 +1,56 @@
+#pragma once
+
+#include <set>
+#include <string_view>
+
+#include "muster/actor/remote_ref.hpp"
+#include "muster/message/codec.hpp"
+#include "muster/placement/slots.hpp"
+
+/// The messages between the regions of a guest and of its proxy (docs/internals/protocols/guests.md).
+namespace muster::placement {
+
+/// Attaches a guest to a proxy, or detaches it.
+struct proxy_request {
+  static constexpr std::string_view message_name = "muster.proxy.request";
+  static constexpr bool skips_dead_letter = true;
+
+  actor_node from;
+  bool detaches{false};  ///< the guest has sent its last message through this proxy
+
+  friend bool operator==(const proxy_request&, const proxy_request&) = default;
+};
+
+/// A proxy sends this to its guests when they attach, and at each change.
+struct proxy_status {
+  static constexpr std::string_view message_name = "muster.proxy.status";
+  static constexpr bool skips_dead_letter = true;
+
+  actor_node from{};
+  /// The answer to `detaches`: the guest's messages have reached the hosts.
+  bool is_detached{false};
+  std::set<actor_node> hosts{};
+  std::set<actor_node> reachable{};
+  std::set<actor_node> dead{};
+  slot_set lossy{};  ///< the proxy has lost a tell of some sender for these slots since the guest attached
+
+  friend bool operator==(const proxy_status&, const proxy_status&) = default;
+};
+
+}  // namespace muster::placement
+
+/// A request to detach must follow all messages of the guest, also the large ones.
+template <>
+inline constexpr bool muster::actor_kernel::is_barrier_message<muster::placement::proxy_request> = true;
+
+template <>
+struct muster::codec<muster::placement::proxy_request> {
+  static void write(const placement::proxy_request& value, message::writer& into);
+  static placement::proxy_request read(message::reader& from);
+};
+
+template <>
+struct muster::codec<muster::placement::proxy_status> {
+  static void write(const placement::proxy_status& value, message::writer& into);
+  static placement::proxy_status read(message::reader& from);
+};
