@@ -245,8 +245,11 @@ class StoredKnowledgeTest(test_agent.AgentTest):
         self.server.muster("app", "add", file, token=self.server.token)
         self.agent.wait_health({"n/web-1": "passing"})
         self.server.kill()
+        # A program without a check is passing as soon as it is started, which may be before it has written its id.
+        first_program = self.program_id()
+        (self.scratch / "pid").unlink()
         gate.touch()
-        os.kill(self.program_id(), signal.SIGKILL)
+        os.kill(first_program, signal.SIGKILL)
         self.agent.wait_health({"n/web-1": "critical"})
         self.agent.stop()
         gate.unlink()
