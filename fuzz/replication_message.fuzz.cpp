@@ -10,10 +10,10 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/replication/diverged_tail.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
-#include "muster/grid/replication/framing.hpp"
-#include "muster/grid/replication/message_codec.hpp"
+#include "muster/grid/replication/journal/diverged_tail.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
+#include "muster/grid/replication/protocol/framing.hpp"
+#include "muster/grid/replication/protocol/message_codec.hpp"
 
 namespace fuzz_replication_message {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "muster/grid/lineage/position.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/test_machine.hpp"
 #include "muster/grid/services/agents/messages.hpp"
 #include "muster/grid/trust/revocations.hpp"

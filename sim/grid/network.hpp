@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "muster/grid/node/protocol/messages.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 #include "sim/grid/run_state.hpp"
 
 namespace muster::sim::grid {

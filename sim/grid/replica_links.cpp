@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "muster/grid/replication/strangers.hpp"
+#include "muster/grid/replication/protocol/strangers.hpp"
 
 namespace muster::sim::grid {
 

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "sim/replicas/ledger.hpp"
 #include "sim/replicas/node.hpp"
 #include "sim/replicas/workload.hpp"

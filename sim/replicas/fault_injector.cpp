@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "sim/faults.hpp"
 
 namespace muster::sim::replicas {

@@ -9,7 +9,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/catalog/state.hpp"
 #include "muster/grid/lineage/position.hpp"
-#include "muster/grid/replication/shared_bytes.hpp"
+#include "muster/grid/replication/protocol/shared_bytes.hpp"
 #include "sim/replicas/network.hpp"
 
 namespace muster::sim::replicas {

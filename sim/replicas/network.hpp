@@ -7,7 +7,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
 #include "sim/trace.hpp"

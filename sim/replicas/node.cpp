@@ -5,9 +5,9 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
-#include "muster/grid/replication/framing.hpp"
-#include "muster/grid/replication/message_codec.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
+#include "muster/grid/replication/protocol/framing.hpp"
+#include "muster/grid/replication/protocol/message_codec.hpp"
 
 namespace muster::sim::replicas {
 

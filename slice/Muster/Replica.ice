@@ -6,7 +6,7 @@
 module Muster
 {
     /// One message of the replication protocol (docs/internals/protocols/replication.md), or a part of a large one.
-    /// muster/grid/replication/framing.cpp defines the bytes.
+    /// muster/grid/replication/protocol/framing.cpp defines the bytes.
     sequence<byte> Message;
 
     /// A proxy as marshalled in encoding 1.1. A null proxy has two zero bytes.

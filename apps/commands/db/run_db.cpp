@@ -9,7 +9,7 @@
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/registry/database_content.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store/backup_folder.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"

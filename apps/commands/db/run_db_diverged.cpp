@@ -12,7 +12,7 @@
 #include "muster/grid/deployment/server_changes.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/ice/admin/reapply.hpp"
-#include "muster/grid/replication/diverged_tail.hpp"
+#include "muster/grid/replication/journal/diverged_tail.hpp"
 #include "muster/grid/replication/store/undecided_tails.hpp"
 #include "muster/os/file.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"
 #include "muster/os/clock.hpp"
 

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <fstream>
 #include "muster/grid/catalog/service_codec.hpp"
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 #include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/database_reader.hpp"
 #include "muster/os/file.hpp"

@@ -4,7 +4,7 @@
 #include <iterator>
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/ice_encoding.hpp"
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 
 namespace muster::local_locator {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "muster/grid/registry/service.hpp"
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 
 namespace muster::registry {
 

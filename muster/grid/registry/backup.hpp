@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "muster/grid/catalog/row_cursor.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/trust/revocations.hpp"
 
 namespace muster::registry {

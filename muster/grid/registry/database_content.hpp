@@ -2,7 +2,7 @@
 
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/loader.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::registry {

@@ -2,7 +2,7 @@
 
 #include "muster/base/prng.hpp"
 #include "muster/grid/catalog/transfer/registry_data.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::registry {

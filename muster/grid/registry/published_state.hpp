@@ -11,7 +11,7 @@
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/locator/view.hpp"
 #include "muster/grid/registry/replica_endpoints.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/services/cluster_state.hpp"
 #include "muster/grid/services/picture.hpp"
 #include "muster/grid/services/problems/problem.hpp"

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 
 namespace muster::registry {
 

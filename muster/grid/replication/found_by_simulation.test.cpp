@@ -1,7 +1,7 @@
 // Regression tests for defects that the simulator muster-sim found. Each test is named after the defect's symptom.
 #include <gtest/gtest.h>
 
-#include "muster/grid/replication/diverged_tail.hpp"
+#include "muster/grid/replication/journal/diverged_tail.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
 namespace muster::replication::testing {

@@ -10,8 +10,8 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
-#include "muster/grid/replication/message_codec.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/message_codec.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 
 namespace muster::replication {
 

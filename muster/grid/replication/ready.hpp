@@ -14,7 +14,7 @@
 #include "muster/base/result.hpp"
 #include "muster/base/strong.hpp"
 #include "muster/grid/lineage/position.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/replication/store.hpp"
 
 namespace muster::replication {

@@ -6,18 +6,18 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/replication/copy_checks.hpp"
-#include "muster/grid/replication/disputes.hpp"
-#include "muster/grid/replication/follower.hpp"
-#include "muster/grid/replication/homecoming.hpp"
-#include "muster/grid/replication/leader.hpp"
-#include "muster/grid/replication/log_shipper.hpp"
-#include "muster/grid/replication/referral.hpp"
-#include "muster/grid/replication/rejoin_orders.hpp"
-#include "muster/grid/replication/rejoining.hpp"
+#include "muster/grid/replication/failover/succession.hpp"
+#include "muster/grid/replication/master/leader.hpp"
+#include "muster/grid/replication/master/log_shipper.hpp"
+#include "muster/grid/replication/recovery/copy_checks.hpp"
+#include "muster/grid/replication/recovery/disputes.hpp"
+#include "muster/grid/replication/recovery/homecoming.hpp"
+#include "muster/grid/replication/recovery/rejoin_orders.hpp"
+#include "muster/grid/replication/recovery/rejoining.hpp"
 #include "muster/grid/replication/shared_state.hpp"
-#include "muster/grid/replication/starter.hpp"
-#include "muster/grid/replication/succession.hpp"
+#include "muster/grid/replication/slave/follower.hpp"
+#include "muster/grid/replication/slave/referral.hpp"
+#include "muster/grid/replication/startup/starter.hpp"
 
 namespace muster::replication {
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 
 /// The state machine of a replica's role. It is the same at a start and later, with an arbiter and without. The parts
 /// of a replica decide when an event happens, and only `transition` says what follows from it.

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "muster/grid/lineage/position.hpp"
-#include "muster/grid/replication/grid_record.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/failover/grid_record.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 
 namespace muster::replication {
 

@@ -7,7 +7,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/lineage/position.hpp"
-#include "muster/grid/replication/shared_bytes.hpp"
+#include "muster/grid/replication/protocol/shared_bytes.hpp"
 
 namespace muster::replication {
 

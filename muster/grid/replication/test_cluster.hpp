@@ -17,9 +17,9 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
-#include "muster/grid/replication/framing.hpp"
-#include "muster/grid/replication/message_codec.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
+#include "muster/grid/replication/protocol/framing.hpp"
+#include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/grid/replication/replica.hpp"
 #include "muster/grid/replication/test_machine.hpp"
 

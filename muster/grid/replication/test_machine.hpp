@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "muster/base/codec.hpp"
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
 /// For tests: a minimal state machine and store.

@@ -33,7 +33,7 @@ def has_checksums(release: str) -> bool:
 
 
 def _checksum(key: bytes, value: bytes) -> bytes:
-    """The same as `named_checksum` in muster/grid/replication/checksum.cpp."""
+    """The same as `named_checksum` in muster/grid/replication/journal/checksum.cpp."""
     xxh3 = ctypes.CFUNCTYPE(ctypes.c_uint64, ctypes.c_char_p, ctypes.c_size_t)(
         ("XXH3_64bits", ctypes.CDLL("libxxhash.so.0")))
     space_of_names = 257

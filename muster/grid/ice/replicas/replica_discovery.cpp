@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/ice/replicas/replica_transport.hpp"
-#include "muster/grid/replication/strangers.hpp"
+#include "muster/grid/replication/protocol/strangers.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 

@@ -3,7 +3,7 @@
 #include <exception>
 #include <utility>
 
-#include "muster/grid/replication/message_codec.hpp"
+#include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/ice/base/byte_range.hpp"
 
 namespace muster::ice {

@@ -11,8 +11,8 @@
 #include <Ice/Ice.h>
 #include <Muster/Replica.h>
 
-#include "muster/grid/replication/framing.hpp"
-#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/protocol/framing.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
 
 namespace muster::ice {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 
 namespace muster::os {
 namespace {

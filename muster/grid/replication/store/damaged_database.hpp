@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
 
 /// What a starting replica can do with a database that `lmdb_store::open` has found damaged. Both remedies keep the

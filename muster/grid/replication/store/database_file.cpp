@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/os/file.hpp"
 

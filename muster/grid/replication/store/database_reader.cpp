@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"
 

@@ -1,7 +1,7 @@
 #include "muster/grid/replication/store/database_rewrite.hpp"
 
-#include "muster/grid/replication/checksum.hpp"
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 

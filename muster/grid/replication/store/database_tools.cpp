@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <optional>
 
-#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
 #include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/database_format.hpp"

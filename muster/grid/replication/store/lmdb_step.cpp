@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/journal/checksum.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/sealed_value.hpp"

@@ -1,0 +1,239 @@
+#include "muster/grid/replication/failover/arbitration.hpp"
+
+#include <algorithm>
+
+namespace muster::replication {
+
+arbitration::arbitration(shared_state& shared, const log_shipper& shipper, follower& own_follower,
+                         std::optional<leader>& own_leader, instant now)
+    : shared_{shared},
+      shipper_{shipper},
+      follower_{own_follower},
+      leader_{own_leader},
+      // A replica with data that starts at the same time can be found only when it serves.
+      founding_not_before_{now + 2 * shared.options.startup_search_timeout} {}
+
+void arbitration::set_order(std::optional<order> next) {
+  order_ = next;
+  is_order_sent_ = false;
+  outcome_.reset();
+  if (next) call_due_ = {};
+}
+
+void arbitration::finish_order(result<void> outcome) {
+  if (is_order_sent_ && std::exchange(order_, std::nullopt)) outcome_ = std::move(outcome);
+}
+
+std::optional<std::string> arbitration::successor() const {
+  if (!in_sync_ || !record() || record()->database != shared_.history().database) return std::nullopt;
+  const auto own = own_record();
+  const bool is_own = record()->term == own.term && record()->holder == own.holder;
+  return is_own || record()->term.number < own.term.number ? std::nullopt : std::optional{record()->holder.name};
+}
+
+void arbitration::stand_by(instant now, duration restraint) {
+  in_sync_.reset();
+  last_search_end_.reset();  // a read that began as holder decides nothing
+  claim_not_before_ = now + restraint;
+}
+
+grid_record arbitration::own_record() const {
+  const history& own = shared_.history();
+  // A new master learns only later how much its predecessor has acknowledged.
+  const serial inherited = record() ? std::min(record()->acknowledged, own.last) : serial{};
+  return {.database = own.database,
+          .term = own.terms.current(),
+          .holder = {shared_.options.name, shared_.disk},
+          .renewal = record() ? record()->renewal : 0,
+          .acknowledged = std::max(own.acknowledged, inherited),
+          .is_paused = is_paused_};
+}
+
+void arbitration::call(std::optional<grid_record> replacement, instant now) {
+  is_order_sent_ = order_.has_value();
+  call_due_ = now + shared_.options.takeover_timeout / 5;
+  replacement ? watch_.write(*std::move(replacement), now) : watch_.read(now);
+}
+
+void arbitration::observe(const history& other, instant now) {
+  const auto progress = [](const history& of) { return std::pair{of.terms.current().number, of.acknowledged}; };
+  // That replica may be emptied too. But only a list of locators can make sure that it is not just down.
+  if (other.has_database()) {
+    knows_data_until_ = shared_.options.locators.empty() ? instant_never : now + 2 * answer_lifetime();
+  }
+  if (other.database == shared_.history().database && progress(other) >= progress(furthest_)) furthest_ = other;
+}
+
+void arbitration::handle_answer(const result<arbiter::record>& answer, instant now) {
+  using enum record_watch::news;
+  const auto news = watch_.handle_answer(answer, now);
+  may_renew_ = news == read || news == written;
+  if (may_renew_) {
+    is_record_missing_ = !record();
+    if (record()) locator_answered_at_.clear();
+    if (check_record(record(), shared_.history())) is_paused_ = record()->is_paused;
+  }
+  if (news != read) term_check_began_at_.reset();
+  if (news == read && !in_sync_) sighting_.handle_read(record(), watch_.called_at(), follower_.last_contact(), now);
+  if (news == conflict || news == failed) probe_.reset();
+  if (news != written && std::exchange(claim_, std::nullopt)) follower_.start(now);
+  switch (news) {
+    case written: handle_written(); break;
+    case conflict: call_due_ = now; break;
+    case failed: finish_order(fail(errc::unavailable, "the arbiter has not confirmed it: {}", watch_.failure())); break;
+    case read: in_sync_ ? consider_renewal(now) : consider_claim(now); break;
+  }
+  update_trouble(now);
+}
+
+void arbitration::handle_written() {
+  obstacle_.clear();
+  if (claim_) {
+    won_ = std::exchange(claim_, std::nullopt);
+    in_sync_.emplace(shared_, shipper_, won_->record, watch_.called_at());
+    return;
+  }
+  if (in_sync_) in_sync_->handle_written(record()->slaves, watch_.called_at());
+  finish_order({});
+}
+
+void arbitration::proceed(instant now) {
+  deadline_ = instant_never;
+  awaits_founding_ = is_record_missing_ && !shared_.history().has_database() && now >= knows_data_until_;
+  is_cut_off_ = !in_sync_ && sighting_.is_out_of_reach(follower_.last_contact(), now);
+  if (!in_sync_) {
+    proceed_as_slave(now);
+  } else if (shared_.phase() == phase::serving && !successor()) {
+    proceed_as_holder(now);
+  } else {
+    return;  // the role is changing
+  }
+  if (!watch_.is_calling()) deadline_ = std::min(deadline_, call_due_);
+}
+
+void arbitration::proceed_as_holder(instant now) {
+  in_sync_->update_doubt(now);
+  deadline_ = in_sync_->next_deadline(now);
+  if (watch_.is_calling()) return;
+  if (!may_renew_) {
+    if (now >= call_due_) call(std::nullopt, now);
+    return;
+  }
+  auto slaves = in_sync_->wanted(now);
+  if (now < call_due_ && slaves == shared_.awaited_slaves) return;
+  in_sync_->handle_writing(slaves);
+  grid_record next = own_record();
+  next.slaves = std::move(slaves);
+  if (order_ && order_->pauses) next.is_paused = *order_->pauses;
+  call(std::move(next), now);
+}
+
+void arbitration::consider_renewal(instant now) {
+  const auto usable = check_record(record(), shared_.history());
+  if (usable || (usable.error().code == errc::conflict && may_write_anew(now))) {
+    term_check_began_at_.reset();
+    call_due_ = now;
+    return;
+  }
+  may_renew_ = false;
+  obstacle_ = usable.error().message;
+  finish_order(usable);
+}
+
+// Without the record, only an operator or the other replicas can tell a master that it has not been replaced.
+bool arbitration::may_write_anew(instant now) {
+  if (order_ && order_->mandate >= mandate::promotion) return true;
+  if (!leader_ || shared_.phase() != phase::serving) return false;
+  const duration fresh_for = shared_.options.discovery_timeout + shared_.options.takeover_timeout / 2;
+  if (term_check_began_at_ && now - *term_check_began_at_ <= fresh_for) return leader_->has_passed_term_check(now);
+  term_check_began_at_ = now;
+  leader_->begin_term_check(now);
+  return false;
+}
+
+void arbitration::proceed_as_slave(instant now) {
+  if (follower_.master_peer() || !last_search_end_) last_followed_at_ = now;
+  if (watch_.is_calling() || (now < call_due_ && follower_.search_end() == last_search_end_)) return;
+  last_search_end_ = follower_.search_end();
+  furthest_before_call_ = furthest_;
+  term_before_call_ = shared_.history().terms.current();
+  call(std::nullopt, now);
+}
+
+duration arbitration::answer_lifetime() const {
+  return 2 * (shared_.options.discovery_timeout + shared_.options.retry_delay_max);
+}
+
+// A replica that was empty a while ago, or before a record was seen, may have data now.
+std::vector<std::string> arbitration::awaited_locators(instant now) const {
+  auto out = shared_.options.locators;
+  std::erase_if(out, [&](const std::string& locator) {
+    const auto found = locator_answered_at_.find(locator);
+    return found != locator_answered_at_.end() && now - found->second <= answer_lifetime();
+  });
+  return out;
+}
+
+bool arbitration::has_stranded_quorum(instant now) const {
+  const auto& others = follower_.replicas_without_master();
+  const auto needed = shared_.options.active_slaves_min;
+  return others && needed != 0 && now - last_followed_at_ >= shared_.options.takeover_timeout &&
+         std::cmp_greater_equal(std::ranges::count(*others, phase::searching, &self_description::phase), needed);
+}
+
+void arbitration::consider_claim(instant now) {
+  if (order_ && order_->pauses) {
+    if (const auto usable = check_record(record(), shared_.history()); !usable) return finish_order(usable);
+    grid_record next = *record();
+    next.is_paused = *order_->pauses;
+    return call(std::move(next), now);
+  }
+  if (!last_search_end_ || follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
+  if (shared_.history().terms.current() != term_before_call_) return;
+  const duration timeout = shared_.options.takeover_timeout;
+  const bool is_probe_unanswered = probe_ && record() == probe_ && watch_.is_unchanged_for(timeout * 2 / 5);
+  const auto awaited = awaited_locators(now);
+  auto verdict = check_claim({.self = shared_.describe_self(),
+                              .meta = shared_.journal.meta(),
+                              .record = record(),
+                              .others = follower_.replicas_without_master(),
+                              .furthest = furthest_before_call_,
+                              .mandate = order_ ? order_->mandate : mandate::none,
+                              .is_expired = is_probe_unanswered || watch_.is_unchanged_for(timeout),
+                              .has_seen_master_end = follower_.has_seen_master_end(),
+                              .may_found = *last_search_end_ >= founding_not_before_ && now >= knows_data_until_,
+                              .has_stranded_quorum = has_stranded_quorum(now),
+                              .awaited_locators = awaited,
+                              .record_removal = shared_.options.record_removal},
+                             shared_.random);
+  if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
+  if (!verdict) {
+    return finish_order(fail(errc::conflict, "'{}' stays a slave: {}", shared_.options.name, verdict.error().message));
+  }
+  if (!*verdict) return;
+  const bool hears_master =
+      follower_.master_peer() && follower_.last_contact() > now - 2 * shared_.options.heartbeat_interval;
+  if (hears_master && !order_ && !is_probe_unanswered) {
+    // The arbiter may refuse all writes. Leaving the master would then stop a healthy grid, and gain nothing. So the
+    // slave first writes the record as it is, and gives the master time to write too.
+    call(record(), now);
+    probe_ = record();
+    ++probe_->renewal;
+    return;
+  }
+  claim_ = *std::move(verdict);
+  // The old master waits for this slave, so from here on it cannot acknowledge a change that this one lacks.
+  follower_.stand_for_master();
+  call(claim_->record, now);
+}
+
+void arbitration::update_trouble(instant now) {
+  const bool was_away = std::exchange(is_arbiter_away_, watch_.keeps_failing(now));
+  const auto text = is_arbiter_away_ ? "takeover is not possible: " + watch_.failure() : obstacle_;
+  // One line for each spell of trouble, because the arbiter's errors may vary from call to call.
+  if ((std::exchange(shared_.arbiter_trouble, text).empty() || was_away != is_arbiter_away_) && !text.empty()) {
+    shared_.report(event_kind::takeover_trouble, shared_.options.name, text);
+  }
+}
+
+}  // namespace muster::replication

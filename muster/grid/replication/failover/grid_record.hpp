@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/base/result.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
+
+namespace muster::replication {
+
+/// A replica with one particular copy of the data. An emptied or restored disk gets a new id.
+struct listed_replica {
+  std::string name;
+  uuid disk;
+
+  friend bool operator==(const listed_replica&, const listed_replica&) = default;
+};
+
+/// What the arbiter keeps for a grid (docs/internals/protocols/takeover.md). The holder and the slaves are *listed*:
+/// each of them has every acknowledged change.
+struct grid_record {
+  uuid database;
+  replication::term term;
+  listed_replica holder;
+  std::vector<listed_replica> slaves{};
+  std::uint64_t renewal{0};  ///< rises with each write, because Kubernetes ignores a write that changes nothing
+  serial acknowledged{};  ///< each listed replica had the changes up to here; 0 if release 0.2.0 has written the record
+  bool is_paused{false};
+  bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
+
+  [[nodiscard]] bool lists(const listed_replica& replica) const;
+  /// It is listed, and has not lost changes since, as a disk does that returns from a snapshot.
+  [[nodiscard]] bool vouches_for(const self_description& replica) const;
+  /// The holder's name comes first.
+  [[nodiscard]] std::vector<std::string> names() const;
+
+  friend bool operator==(const grid_record&, const grid_record&) = default;
+};
+
+/// Lines of text, so that an operator can read them with the arbiter's own tools.
+[[nodiscard]] std::string to_text(const grid_record& record);
+/// Ignores lines that a later version has added. Fails with `corrupt`.
+[[nodiscard]] result<grid_record> parse_grid_record(std::string_view text);
+
+}  // namespace muster::replication

@@ -1,0 +1,95 @@
+#include "muster/grid/replication/failover/succession.hpp"
+
+#include <gtest/gtest.h>
+#include <chrono>
+#include "muster/grid/replication/test_cluster.hpp"
+
+namespace muster::replication::testing {
+namespace {
+
+struct a_promotion : ::testing::Test {
+  a_promotion() {
+    for (const auto* name : {"M", "A", "B"}) launch(name);
+  }
+  void launch(const std::string& name) {
+    grid.start(cluster::defaults(name, name == "M" ? role::master : role::slave));
+    settle();
+  }
+  void settle() { grid.run(std::chrono::seconds{25}); }
+  std::string masters() {
+    std::string names;
+    for (const auto* name : {"M", "A", "B"}) names += grid.is(name, phase::serving) ? name : "";
+    return names;
+  }
+
+  cluster grid;
+};
+
+TEST_F(a_promotion, answers_the_changes_before_it_and_refuses_those_after_it) {
+  const auto before = grid.propose("M", "a=1");
+  const auto promotion = grid.promote("M", "A");
+  const auto after = grid.propose("M", "b=1");
+  settle();
+  EXPECT_TRUE(*grid.answer("M", promotion));
+  EXPECT_EQ(*grid.answer("M", before), grid.at("A").replica->history().last);
+  EXPECT_EQ(grid.answer("M", after)->error().code, errc::not_master);
+  EXPECT_EQ(masters(), "A");
+}
+
+TEST_F(a_promotion, of_a_slave_that_has_just_fallen_silent_keeps_the_master) {
+  grid.pause("A");
+  const auto promotion = grid.promote("M", "A");
+  settle();
+  EXPECT_FALSE(*grid.answer("M", promotion));
+  EXPECT_EQ(masters(), "M");
+}
+
+TEST_F(a_promotion, of_two_slaves_at_once_makes_no_two_masters) {
+  grid.crash("M");
+  settle();
+  grid.promote("A", "A");
+  grid.promote("B", "B");
+  settle();
+  EXPECT_LE(masters().size(), 1U);
+  EXPECT_FALSE(grid.is("A", phase::stepped_down) || grid.is("B", phase::stepped_down));
+}
+
+TEST_F(a_promotion, while_an_arbiter_is_being_adopted_does_not_leave_the_grid_without_a_master) {
+  auto adopting = cluster::defaults("A", role::slave);
+  adopting.has_arbiter = true;
+  grid.start(adopting);
+  settle();
+  const auto promotion = grid.promote("M", "A");
+  settle();
+  EXPECT_EQ(grid.answer("M", promotion)->error().code, errc::conflict);
+  EXPECT_EQ(masters(), "M");
+}
+
+TEST_F(a_promotion, is_not_undone_by_the_answer_to_a_late_acknowledgement) {
+  grid.promote("M", "A");
+  settle();
+  grid.inject("M", peer_id{99}, appended{});
+  EXPECT_TRUE(grid.sent_to_unknown_peers.empty());
+}
+
+struct a_handover : a_promotion, ::testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(after_half_milliseconds, a_handover, ::testing::Range(0, 16));
+
+TEST_P(a_handover, that_a_power_cut_interrupts_makes_no_two_masters_and_can_be_repeated) {
+  grid.promote("M", "A");
+  grid.run(std::chrono::microseconds{500} * GetParam());
+  grid.cut("M", "A");
+  for (const auto* name : {"M", "A", "B"}) grid.crash(name);
+  launch("M");
+  launch("A");
+  EXPECT_LE(masters().size(), 1U);
+  grid.heal_all();
+  settle();
+  grid.promote(masters().empty() ? "A" : masters(), "A");
+  settle();
+  EXPECT_EQ(masters(), "A");
+  EXPECT_TRUE(grid.is("M", phase::active));
+}
+
+}  // namespace
+}  // namespace muster::replication::testing

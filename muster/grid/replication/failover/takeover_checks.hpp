@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/grid/replication/failover/grid_record.hpp"
+#include "muster/grid/replication/journal/durable_meta.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
+
+/// Pure functions that decide whether a slave may *claim* the arbiter's record, and so become the master.
+namespace muster::replication {
+
+/// Who wants this replica to be the master.
+enum class mandate : std::uint8_t { none, handover, promotion, forced };
+
+/// What a slave knows when it has just read the record.
+struct candidacy {
+  self_description self;
+  const durable_meta& meta;
+  const std::optional<grid_record>& record;
+  /// The replicas that have answered its last search, if that has found no master.
+  const std::optional<std::vector<self_description>>& others;
+  /// The most advanced history of this database that a replica had shown before the read began.
+  const history& furthest;
+  replication::mandate mandate{};
+  bool is_expired{false};           ///< see `record_watch::is_expired`
+  bool has_seen_master_end{false};  ///< see `follower::has_seen_master_end`
+  bool may_found{false};            ///< it has looked long enough for replicas with data, and has met none
+  /// It has had no master for `takeover_timeout`, and reaches `active_slaves_min` (above 0) slaves that have none
+  /// either.
+  bool has_stranded_quorum{false};
+  std::span<const std::string> awaited_locators{};  ///< those of `options::locators` that have not answered yet
+  std::string_view record_removal{};                ///< see `options::record_removal`
+};
+
+struct claim {
+  grid_record record;
+  std::string reason;
+};
+
+/// The record to write, or nothing if the slave should wait. An error says what an operator must do.
+[[nodiscard]] result<std::optional<claim>> check_claim(const candidacy& slave, prng& random);
+
+/// Why a replica with this history cannot rely on the record: it is missing, outdated, or another grid's.
+[[nodiscard]] result<void> check_record(const std::optional<grid_record>& record, const history& own);
+
+}  // namespace muster::replication

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/lineage/position.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
+
+namespace muster::replication {
+
+/// A master that starts with --force gives up the changes that only other replicas have. `term` is the highest term
+/// number that the master knew at that start. `last` is the highest serial (change number) of the other replicas.
+struct abandoned_history {
+  std::uint64_t term{0};
+  serial last;
+
+  friend bool operator==(const abandoned_history&, const abandoned_history&) = default;
+};
+
+/// A role that a replica has taken while it ran, and that is not the configured one. It lasts as long as the name does.
+struct appointment {
+  std::string name;
+  replication::role role{};
+
+  friend bool operator==(const appointment&, const appointment&) = default;
+};
+
+/// What a replica knows of the database that it has set aside as damaged.
+struct lost_database {
+  replication::history history;  ///< empty if that was damaged too
+
+  friend bool operator==(const lost_database&, const lost_database&) = default;
+};
+
+/// The metadata that a replica stores together with its data and its log. `commit::meta` is the encoded form.
+struct durable_meta {
+  replication::history history;
+  /// The role of the replica that last wrote this database; nothing before the first start. If this is not `master`, a
+  /// start as master begins a new term.
+  std::optional<role> last_role;
+  /// The other replicas that this replica has met; the newest entry is last. A starting master asks them whether it may
+  /// serve.
+  std::vector<replica_info> known_replicas;
+  /// `history.terms` as it was before this master began its term. It is kept until the master commits a change or a
+  /// slave follows it. Before that, no other replica depends on the new term, so a restart as a slave undoes the term
+  /// by restoring this value.
+  std::optional<lineage> previous_terms{};
+  /// Set if this master began its term with --force. When the master restarts, the changes that it gave up may still be
+  /// on other replicas. This record lets it start without --force.
+  std::optional<abandoned_history> abandoned{};
+  std::optional<appointment> appointed{};
+  /// The id under which an arbiter's record lists this copy. It is reset whenever the record can no longer vouch for
+  /// the data: after a restore, and under a master without the arbiter.
+  uuid disk{};
+  /// Set until the replica has a copy again. Meanwhile `history` is empty, and the replica must not act as a new one.
+  std::optional<lost_database> lost{};
+
+  friend bool operator==(const durable_meta&, const durable_meta&) = default;
+};
+
+[[nodiscard]] bytes encode(const durable_meta& meta);
+/// Fails with `corrupt` if the input is malformed, and with `incompatible` if a later version of the program wrote it.
+[[nodiscard]] result<durable_meta> decode_meta(byte_view input);
+
+/// Returns `meta` without its `last_role`, for a database that was restored from a backup or copied. A master that
+/// starts with this database then begins a new term. The old term cannot continue, because other replicas may hold
+/// changes of that term that are newer than the backup, and the master would reuse their serials.
+[[nodiscard]] result<bytes> mark_restored(byte_view meta);
+
+/// The metadata of the empty database that replaces a damaged one. `verified` is that one's, or empty.
+[[nodiscard]] durable_meta after_loss(const durable_meta& verified);
+
+[[nodiscard]] role role_at_start(const options& configured, const durable_meta& meta);
+
+}  // namespace muster::replication

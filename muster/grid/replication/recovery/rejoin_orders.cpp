@@ -1,0 +1,85 @@
+#include "muster/grid/replication/recovery/rejoin_orders.hpp"
+
+#include <chrono>
+
+#include "muster/base/shell_word.hpp"
+
+namespace muster::replication {
+namespace {
+
+constexpr duration order_interval = std::chrono::seconds{1};
+/// A replica without a master calls more often than this.
+constexpr duration order_timeout = std::chrono::seconds{12};
+/// A replica does not answer while it saves its data.
+constexpr duration order_progress_timeout = std::chrono::seconds{60};
+
+}  // namespace
+
+void rejoin_orders::handle_request(ticket id, const std::string& name, instant now) {
+  if (shared_.phase() != phase::serving) {
+    return shared_.complete(id,
+                            fail(errc::not_master, "'{}' follows no master; run the command at the master, or at '{}'",
+                                 shared_.options.name, name));
+  }
+  if (!by_name_.try_emplace(name, order{id, uuid::random(shared_.random), now + order_timeout}).second) {
+    return shared_.complete(id, fail(errc::conflict, "replica '{}' is rejoining already", name));
+  }
+  next_round_ = now;
+}
+
+void rejoin_orders::observe(peer_id from, const self_description& other) {
+  const auto found = by_name_.find(other.name);
+  if (found == by_name_.end()) return;
+  if (shared_.options.cannot_rejoin && shared_.options.cannot_rejoin(other.endpoints)) {
+    return finish(
+        found, fail(errc::incompatible, "replica '{}' is older than 0.6.0; start it once with --initdb-from-replica {}",
+                    other.name, shell_word(shared_.options.name)));
+  }
+  order& open_order = found->second;
+  const bool is_first = open_order.process.is_none();
+  if (is_first) open_order.process = other.incarnation;
+  if (open_order.process == other.incarnation) open_order.peer = from;
+  if (is_first) send(open_order);
+}
+
+void rejoin_orders::handle_answer(const rejoin& answer, instant now) {
+  const auto found = by_name_.find(answer.from.name);
+  if (found == by_name_.end() || found->second.id != answer.id) return;
+  found->second.deadline = now + order_progress_timeout;
+  if (answer.reached == rejoin::step::done) return finish(found, {});
+  if (answer.reached == rejoin::step::failed) finish(found, fail(errc::conflict, "{}", answer.text));
+}
+
+bool rejoin_orders::proceed(instant now) {
+  if (shared_.phase() != phase::serving) interrupt();
+  if (now < next_deadline()) return false;
+  next_round_ = now + order_interval;
+  for (auto next = by_name_.begin(); next != by_name_.end();) {
+    const auto entry = next++;
+    const bool is_sent = !entry->second.process.is_none();
+    if (now >= entry->second.deadline) {
+      finish(entry, fail(is_sent ? errc::outcome_unknown : errc::unavailable,
+                         "no replica named '{}' answers the master", entry->first));
+    } else if (is_sent) {
+      send(entry->second);
+    }
+  }
+  return true;
+}
+
+void rejoin_orders::interrupt() {
+  while (!by_name_.empty())
+    finish(by_name_.begin(), fail(errc::outcome_unknown, "'{}' is no longer the master", shared_.options.name));
+}
+
+void rejoin_orders::send(const order& open_order) const {
+  shared_.send(open_order.peer, rejoin{open_order.id, rejoin::step::order, /*text=*/{}, shared_.describe_self()},
+               shared_.options.versions.min);
+}
+
+void rejoin_orders::finish(order_map::iterator done, const result<void>& outcome) {
+  shared_.complete(done->second.caller, outcome.map([this] { return shared_.history().last; }));
+  by_name_.erase(done);
+}
+
+}  // namespace muster::replication

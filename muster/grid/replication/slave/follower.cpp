@@ -1,0 +1,449 @@
+#include "muster/grid/replication/slave/follower.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "muster/grid/replication/journal/diverged_tail.hpp"
+#include "muster/grid/replication/recovery/copy_checks.hpp"
+
+namespace muster::replication {
+
+void follower::start(instant now) {
+  if (copy_from_.empty()) startup_deadline_ = now + shared_.options.startup_search_timeout;
+  search(now);
+}
+
+void follower::copy_from_caller(const discovery::answer& caller, instant now) {
+  copies_from_caller_ = true;
+  open_session(caller, now);
+}
+
+void follower::stop() {
+  end_session(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name));
+  stage_ = stage::stopped;
+}
+
+void follower::stand_for_master() {
+  end_session(refusal::session_unwanted, fmt::format("replica '{}' takes over", shared_.options.name));
+  stage_ = stage::stopped;
+  shared_.transit(role_event::leave_master);
+  startup_deadline_ = instant_never;
+  replicas_without_master_.reset();
+  failures_ = 0;
+}
+
+void follower::back_off(instant now) {
+  stage_ = stage::backing_off;
+  const unsigned doublings = std::min(failures_++, 16U);
+  due_ = now + shared_.jittered(
+                   std::min(shared_.options.retry_delay_min * (1U << doublings), shared_.options.retry_delay_max));
+  shared_.transit(role_event::search);
+}
+
+void follower::search(instant now) {
+  if (copies_from_caller_) {
+    return copy_failed(fmt::format("'{}' has not sent its database", copy_from_), /*is_final=*/true, now);
+  }
+  stage_ = stage::searching;
+  shared_.transit(role_event::search);
+  // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
+  const bool is_urgent = shared_.options.has_arbiter && has_seen_master_end_ && failures_ == 1;
+  discovery_.begin(shared_, now, is_urgent ? 2 * shared_.options.discovery_grace : shared_.options.discovery_timeout);
+}
+
+void follower::handle_description(peer_id from, const description& received, instant now) {
+  if (stage_ != stage::searching) return;
+  discovery_.handle_description(from, received, now);
+  // `copy_from_` names the replica whose database is to be copied. An old master that has stepped down or
+  // handed over may answer under that name too. In that case, keep waiting for its successor.
+  const bool is_source = is_copy_source(received.from) && received.from.phase != phase::stepped_down &&
+                         (received.from.role == role::master || copy_from_ != shared_.options.master_name);
+  if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
+    discovery_.end_by(now + shared_.options.discovery_grace);
+    if (!std::exchange(has_found_master_, true) && is_catching_up_after_start()) {
+      startup_deadline_ = now + shared_.options.startup_catch_up_timeout;
+    }
+  }
+}
+
+bool follower::is_copy_source(const self_description& other) const {
+  return other.name == copy_from_ || (copy_from_ == shared_.options.master_name && is_serving_master(other));
+}
+
+bool follower::is_suitable(const self_description& master) const {
+  const auto found = compare(shared_.history(), master.history);
+  return is_serving_master(master) &&
+         (found.has_same_database() ? found.relation != relation::predecessor : !shared_.history().has_database());
+}
+
+void follower::handle_discovery_complete(std::uint64_t round, instant now) { discovery_.handle_complete(round); }
+
+void follower::finish_search(instant now) {
+  discovery_.cancel();
+  search_end_ = now;
+  replicas_without_master_.reset();
+  if (auto found = copy_from_.empty() ? choose_master(now) : choose_copy_source(now)) {
+    open_session(*found, now);
+  } else if (!copy_outcome_) {
+    startup_deadline_ = instant_never;
+    back_off(now);
+  }
+}
+
+follow_verdict follower::check_against_loss(const self_description& master) const {
+  const auto& lost = shared_.journal.meta().lost;
+  if (!lost) return {};
+  auto former_self = shared_.describe_self();
+  former_self.history = lost->history;
+  return check_follow(former_self, master);
+}
+
+bool follower::is_passed_over(const self_description& master) const {
+  return std::ranges::any_of(discovery_.answers(), [&](const discovery::answer& rival) {
+    const auto& other = rival.replica;
+    const auto found = compare(master.history, other.history);
+    if (!is_serving_master(other) || !found.has_same_database()) return false;
+    if (found.has_same_terms()) return outranks_twin(other, master);
+    // Of two masters that both go on, a slave stays with its own.
+    const bool is_of_original = compare(shared_.history(), master.history).copy == copy_side::other;
+    return is_stray_copy(master, other) ||
+           (found.copy == copy_side::own && is_of_original && other.evidence.has_active_slaves);
+  });
+}
+
+std::optional<discovery::answer> follower::choose_master(instant now) {
+  const self_description self = shared_.describe_self();
+  std::vector<discovery::answer> masters;
+  std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
+                       [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
+  std::erase_if(masters, [this](const discovery::answer& answer) { return is_passed_over(answer.replica); });
+  const auto lacks_lost_changes = [this](const discovery::answer& answer) {
+    return check_against_loss(answer.replica).refused.has_value();
+  };
+  if (!masters.empty() && std::ranges::all_of(masters, lacks_lost_changes)) {
+    const self_description& master = masters.front().replica;
+    become_refused(event_kind::refused_master, master.name, check_against_loss(master).message, now);
+    return std::nullopt;
+  }
+  std::erase_if(masters, lacks_lost_changes);
+  if (masters.empty()) {
+    // Ask a read-only master, if there is one. It will refuse this slave, but asking makes both replicas log why.
+    std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
+                         [](const discovery::answer& answer) { return answer.replica.phase == phase::read_only; });
+  }
+  if (masters.empty()) {
+    replicas_without_master_ = discovery_.descriptions();
+    set_replica_set_from_discovery(now);
+    const std::string text =
+        self.history.has_database()
+            ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
+            : fmt::format(
+                  "no master answers, and '{}' has no data yet: it serves clients after it has copied the data from a "
+                  "master",
+                  self.name);
+    if (shared_.phase() != phase::refused && std::exchange(last_failure_, text) != text) {
+      shared_.report(event_kind::no_master, "", text);
+    }
+    return std::nullopt;
+  }
+
+  // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
+  // been replaced. Masters of other databases come last.
+  const auto rank = [&](const discovery::answer& answer) {
+    const bool is_same_database =
+        !self.history.has_database() || answer.replica.history.database == self.history.database;
+    return is_same_database ? answer.replica.history.terms.current().number : 0;
+  };
+  std::ranges::stable_sort(masters, std::greater{}, rank);
+  const discovery::answer* best = &masters.front();
+  for (const auto& other : masters) {
+    const term other_term = other.replica.history.terms.current();
+    if (rank(other) == 0 || rank(other) != rank(*best) || other_term == best->replica.history.terms.current()) continue;
+    if (other_term == self.history.terms.current()) {
+      best = &other;  // both masters have the same term number: prefer the one whose term this replica already has
+    } else if (best->replica.history.terms.current() != self.history.terms.current()) {
+      become_refused(
+          event_kind::refused_master, other.replica.name,
+          fmt::format("'{}' is master in term {} and '{}' in term {}: '{}' cannot know which one to follow. Stop one "
+                      "of them and restart the other with --force",
+                      best->replica.name, best->replica.history.terms.current(), other.replica.name, other_term,
+                      self.name),
+          now);
+      return std::nullopt;
+    }
+  }
+  // Ask this master even if the slave already knows that their histories are incompatible. The master then refuses,
+  // and both replicas log the reason.
+  return *best;
+}
+
+std::optional<discovery::answer> follower::choose_copy_source(instant now) {
+  std::vector<std::string> names;
+  const discovery::answer* best = nullptr;
+  const auto rank = [](const discovery::answer& answer) {
+    return std::tuple{is_serving_master(answer.replica), answer.replica.history.terms.current().number,
+                      answer.replica.history.last};
+  };
+  for (const auto& answer : discovery_.answers()) {
+    if (is_copy_source(answer.replica) && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
+    names.push_back(fmt::format("'{}'", answer.replica.name));
+  }
+  if (best != nullptr) return *best;
+  copy_failed(fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
+                          names.empty() ? std::string{"no other replica answers either"}
+                                        : fmt::format("answers came from {}", fmt::join(names, ", "))),
+              /*is_final=*/false, now);
+  return std::nullopt;
+}
+
+void follower::set_replica_set_from_discovery(instant now) {
+  std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
+  for (const auto& answer : discovery_.answers()) {
+    if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
+      serving.push_back({answer.replica.name, answer.replica.endpoints});
+      // No master reports new endpoints now, and a slave's locator leads the next search to further replicas.
+      const auto& known = shared_.journal.meta().known_replicas;
+      if (answer.replica.role == role::slave &&
+          std::ranges::count(known, answer.replica.name, &replica_info::name) != 0) {
+        shared_.journal.remember_replica(serving.back(), now);
+      }
+    }
+  }
+  std::ranges::sort(serving, {}, &replica_info::name);
+  shared_.set_replicas(/*master_first=*/false, std::move(serving));
+}
+
+void follower::open_session(const discovery::answer& upstream, instant now) {
+  upstream_ = upstream;
+  last_attempt_ = {last_attempt_.number + 1};
+  stage_ = stage::opening;
+  due_ = now + shared_.options.open_timeout;
+  shared_.transit(role_event::open_session);
+  shared_.send(upstream.from, open{.attempt = last_attempt_.number,
+                                   .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
+                                   .wants_snapshot = wants_snapshot_,
+                                   .from = shared_.describe_self()});
+}
+
+void follower::handle_refused(peer_id from, const refused& received, instant now) {
+  if (stage_ != stage::opening || received.attempt != last_attempt_.number || from != upstream_.from) return;
+  const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
+  if (!copy_from_.empty()) {
+    copy_failed(received.message, !is_temporary, now);
+    if (!copy_outcome_) back_off(now);
+  } else if (is_temporary) {
+    back_off(now);
+  } else {
+    become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
+    back_off(now);
+  }
+}
+
+void follower::handle_opened(peer_id from, const opened& received, instant now) {
+  const bool is_awaited =
+      stage_ == stage::opening && received.attempt == last_attempt_.number && from == upstream_.from;
+  if (!is_awaited) {
+    if (!session_ || session_->id != received.session) {
+      shared_.send(from,
+                   closed{.session = received.session,
+                          .reason = refusal::session_unwanted,
+                          .message = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
+                   shared_.options.versions.min);
+    }
+    return;
+  }
+  session_ = session{.id = received.session,
+                     .peer = from,
+                     .version = received.version,
+                     .master = received.from,
+                     .plan = received.plan,
+                     .replica_set_version = received.replicas.version,
+                     .last_received = now,
+                     .last_sent = now};
+  follow_verdict verdict;
+  if (!accept(received, verdict, now)) return;
+  if (copy_from_.empty()) {
+    for (const auto& replica : received.replicas.replicas) {
+      if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
+    }
+    last_master_ = received.from.name;
+    has_seen_master_end_ = false;
+    // A master without an arbiter does not keep the record true, so this slave gives up its place there.
+    if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
+    shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
+    shared_.report(
+        event_kind::master_found, received.from.name,
+        fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
+                    received.from.name, received.from.history.terms.current(), verdict.fork,
+                    received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
+  } else {
+    replicas_of_copy_ = received.replicas.replicas;
+    replicas_of_copy_.push_back({received.from.name, received.from.endpoints});
+  }
+  shared_.transit(role_event::catch_up);
+  shared_.trouble.clear();
+  if (verdict.has_tail && shared_.journal.log().size() == 0) {
+    shared_.report(
+        event_kind::tail_not_saved, shared_.options.name,
+        fmt::format("this replica drops changes {} to {}, which '{}' does not have. They are not saved, because its "
+                    "log does not hold them any more",
+                    next(verdict.fork), shared_.history().last, received.from.name));
+    verdict.has_tail = false;
+  }
+  if (verdict.has_tail) {
+    save_tail_after(verdict.fork, received.from);
+  } else {
+    begin_session(now);
+  }
+}
+
+bool follower::accept(const opened& received, follow_verdict& verdict, instant now) {
+  const self_description self = shared_.describe_self();
+  verdict = check_follow(self, received.from);
+  refusal reason = refusal::cannot_apply;
+  std::string text;
+  if (!common_version(self.versions, {received.version, received.version})) {
+    reason = refusal::no_common_version;
+    text = no_common_version_message(self, received.from);
+  } else if (!copy_from_.empty()) {
+    if (received.plan == catch_up_plan::snapshot && received.from.history.has_database()) {
+      // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
+      // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
+      const auto found = compare(self.history, received.from.history);
+      verdict.has_tail = found.has_same_database() && self.history.last > found.fork;
+      verdict.fork = found.fork;
+      return true;
+    }
+    text = fmt::format("replica '{}' offers no snapshot", received.from.name);
+  } else if (verdict.refused) {
+    reason = *verdict.refused;
+    text = verdict.message;
+  } else if (received.plan == catch_up_plan::log &&
+             (!self.history.has_database() || verdict.fork != self.history.last)) {
+    text = fmt::format("master '{}' would continue after {}, but '{}' ends at {}", received.from.name, verdict.fork,
+                       self.name, self.history.last);
+  } else if (verdict.has_tail && !shared_.journal.log().reaches_back_to(verdict.fork)) {
+    text = fmt::format(
+        "'{}' holds changes after {} that master '{}' lacks, and its log no longer has all of them, so they cannot be "
+        "saved. To set its data aside, run {}",
+        self.name, verdict.fork, received.from.name, rejoin_command(self.name));
+  } else {
+    return true;
+  }
+  end_session(reason, text);
+  if (copy_from_.empty()) {
+    become_refused(event_kind::refused_master, received.from.name, text, now);
+    back_off(now);
+  } else {
+    copy_failed(text, /*is_final=*/true, now);
+  }
+  return false;
+}
+
+void follower::save_tail_after(serial fork, const self_description& master) {
+  stage_ = stage::saving_tail;
+  if (is_saving_tail_) {
+    return;  // an earlier session has begun to save the tail, and this session waits for the same write
+  }
+  const change_log& log = shared_.journal.log();
+  diverged_tail tail;
+  tail.replica = shared_.options.name;
+  tail.old_history = shared_.history();
+  tail.master_term = master.history.terms.current();
+  // Copy the whole tail without a size limit, because any change that is not copied would be lost.
+  log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
+                 tail.entries);
+  dropped_tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
+                                      shared_.history().last, master.name);
+  if (!log.reaches_back_to(fork)) {
+    dropped_tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
+  }
+  // Who copies a restored or forced database has decided already.
+  const bool is_given_up =
+      !copy_from_.empty() && compare(shared_.history(), master.history).shortfall != shortfall::by_promotion;
+  shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail),
+                                                .content = encode(tail),
+                                                .needs_decision = !is_given_up && may_be_acknowledged(tail)};
+  is_saving_tail_ = true;
+}
+
+void follower::handle_tail_saved(const result<std::string>& outcome, instant now) {
+  is_saving_tail_ = false;
+  if (outcome) {
+    shared_.report(event_kind::tail_saved, shared_.options.name,
+                   fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
+                               dropped_tail_message_, *outcome));
+  }
+  if (stage_ != stage::saving_tail) return;
+  if (outcome) {
+    begin_session(now);
+    return;
+  }
+  const std::string text =
+      fmt::format("changes that this replica must drop cannot be saved: {}", outcome.error().message);
+  end_session(refusal::storage, text);
+  if (copy_from_.empty()) {
+    become_refused(event_kind::tail_not_saved, shared_.options.name, text, now);
+    back_off(now);
+  } else {
+    copy_failed(text, /*is_final=*/true, now);
+  }
+}
+
+void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
+  shared_.transit(role_event::be_refused);
+  startup_deadline_ = instant_never;
+  shared_.trouble = text;
+  if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
+}
+
+void follower::copy_failed(std::string text, bool is_final, instant now) {
+  constexpr unsigned attempts_max = 3;
+  if (is_final || ++copy_failures_ >= attempts_max) {
+    stage_ = stage::stopped;
+    copy_outcome_ = fail(errc::unavailable, "{}", text);
+  }
+}
+
+void follower::observe(const self_description& other, instant now) {
+  if (!copy_from_.empty() || !is_serving_master(other)) return;
+  if (!session_) {
+    // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
+    // multicast discovery may not find the master there.
+    if (is_suitable(other) && !is_stray_copy(other, shared_.describe_self())) {
+      shared_.journal.remember_replica({other.name, other.endpoints}, now);
+    }
+    // A master that has taken over waits for this slave, so the slave does not finish a search that began too early.
+    const bool is_looking = stage_ == stage::backing_off || stage_ == stage::searching;
+    if (shared_.options.has_arbiter && is_looking && other.history.terms.current().number > announced_term_.number) {
+      announced_term_ = other.history.terms.current();
+      return search(now);
+    }
+    if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
+    return;
+  }
+  if (compare(session_->master.history, other.history).is_successor()) {
+    const std::string text =
+        fmt::format("'{}' is master in the higher term {}", other.name, other.history.terms.current());
+    end_session(refusal::lower_term, text);
+    lose_master(text, now);
+  }
+}
+
+void follower::announce_endpoints(instant now) {
+  if (!copy_from_.empty()) return;
+  last_attempt_.has_old_endpoints = true;
+  if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
+}
+
+std::optional<replica_info> follower::current_master() const {
+  if (!session_ || !copy_from_.empty()) return std::nullopt;
+  return replica_info{session_->master.name, session_->master.endpoints};
+}
+
+}  // namespace muster::replication

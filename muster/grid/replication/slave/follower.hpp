@@ -1,0 +1,196 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/replication/protocol/discovery.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
+#include "muster/grid/replication/shared_state.hpp"
+#include "muster/grid/replication/slave/snapshot_receiver.hpp"
+#include "muster/grid/replication/startup/history_checks.hpp"
+
+namespace muster::replication {
+
+/// The receiving end of a replication session. A slave uses it to find and follow the master with the highest *term* (a
+/// master's period in office; each promotion begins a new one). If it is constructed with `copy_from`, the name of
+/// another replica, it instead copies that replica's database once.
+///
+/// The follower applies changes in order, and acknowledges them once they are durable and visible to readers. When a
+/// session ends, it pauses and searches again.
+///
+/// The master may lack this replica's newest changes, its *tail*. The follower normally saves the tail to a file and
+/// drops it. But if it knows that a change in the tail was confirmed to its caller and stored on at least two replicas,
+/// it refuses the master instead (see `check_follow`).
+class follower {
+ public:
+  explicit follower(shared_state& shared) : shared_{shared} {}
+  follower(shared_state& shared, std::string copy_from) : shared_{shared}, copy_from_{std::move(copy_from)} {}
+
+  void start(instant now);
+  /// In place of `start`, with `copy_from`: makes one attempt, over the connection that `caller` has opened. The copy
+  /// is stored as that of a slave, whatever role is configured.
+  void copy_from_caller(const discovery::answer& caller, instant now);
+
+  void handle_description(peer_id from, const description& received, instant now);
+  void handle_discovery_complete(std::uint64_t round, instant now);
+  void handle_opened(peer_id from, const opened& received, instant now);
+  void handle_refused(peer_id from, const refused& received, instant now);
+  void handle_append(peer_id from, append received, instant now);
+  void handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now);
+  void handle_closed(peer_id from, const closed& received, instant now);
+  void handle_peer_gone(peer_id peer, instant now);
+  void handle_tail_saved(const result<std::string>& outcome, instant now);
+  /// Called when a write to the store ends. After an `io_error`, the caller stops the whole replica.
+  void handle_committed(const result<void>& outcome, instant now);
+  void handle_tick(instant now);
+  [[nodiscard]] instant next_deadline() const;
+
+  /// Called for each replica that describes itself. If `other` is a master with a higher term than the present master,
+  /// the follower ends its session and searches again.
+  void observe(const self_description& other, instant now);
+  /// Announces this replica's new endpoints.
+  void announce_endpoints(instant now);
+  void stop();
+  /// Stops, because this replica wants to be the master. `start` resumes.
+  void stand_for_master();
+  /// Continues with work that had to wait while the store was busy with another write.
+  void begin_steps(instant now);
+
+  [[nodiscard]] std::optional<replica_info> current_master() const;
+  [[nodiscard]] std::optional<peer_id> master_peer() const {
+    return session_ && copy_from_.empty() ? std::optional{session_->peer} : std::nullopt;
+  }
+  /// See `options::startup_catch_up_timeout`. Once false, it stays false.
+  [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
+  /// The last master that this process followed; empty if there was none.
+  [[nodiscard]] const std::string& last_master() const noexcept { return last_master_; }
+  /// The replicas that have answered the last search, unless that has found a master.
+  [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
+    return replicas_without_master_;
+  }
+  [[nodiscard]] std::optional<instant> search_end() const noexcept { return search_end_; }
+  /// When a master last counted this replica as active; `instant::min()` if none has since the process started.
+  [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
+  /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
+  [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
+  [[nodiscard]] bool is_writing() const noexcept { return is_saving_tail_ || pending_write_ != write_kind::nothing; }
+  /// With `copy_from`: the outcome of the copy, once it has ended.
+  [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copy_outcome_; }
+  /// With `copy_from`: the source, and the replicas that it remembers.
+  [[nodiscard]] const std::vector<replica_info>& replicas_of_copy() const noexcept { return replicas_of_copy_; }
+
+ private:
+  enum class stage : std::uint8_t {
+    stopped,
+    backing_off,  ///< waits until `due_`, then searches
+    searching,
+    opening,  ///< waits until `due_` for the answer to `open`
+    saving_tail,
+    adopting,  ///< stores the master's list of terms (`history::terms`) before it acknowledges anything
+    following,
+    receiving,  ///< receives a snapshot
+  };
+  enum class write_kind : std::uint8_t { nothing, terms, changes, chunk, snapshot };
+
+  /// An `open` message that this replica has sent.
+  struct attempt {
+    std::uint64_t number{0};  ///< so that an answer to an older one is recognized
+    bool has_old_endpoints{false};
+  };
+
+  struct session {
+    session_id id;
+    peer_id peer;
+    std::uint8_t version{1};  ///< of the replication protocol
+    self_description master;
+    catch_up_plan plan{catch_up_plan::log};
+    std::uint64_t replica_set_version{0};
+    instant last_received{};
+    instant last_sent{};
+    serial acknowledged{};             ///< the last change that the master has declared successful
+    std::optional<append> deferred{};  ///< a message that arrived while the store was busy
+  };
+
+  // follower.cpp: from searching to an open session
+  void search(instant now);
+  void back_off(instant now);
+  void finish_search(instant now);
+  /// Whether `master` is serving, has this replica's database id, and has at least this replica's term number. If this
+  /// replica has no database, any serving master is suitable.
+  [[nodiscard]] bool is_suitable(const self_description& master) const;
+  /// Refuses a master that lacks changes which this replica has lost to damage.
+  [[nodiscard]] follow_verdict check_against_loss(const self_description& master) const;
+  /// Whether a serving master is a copy of another one that has answered.
+  [[nodiscard]] bool is_passed_over(const self_description& master) const;
+  [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
+  [[nodiscard]] std::optional<discovery::answer> choose_copy_source(instant now);
+  [[nodiscard]] bool is_copy_source(const self_description& other) const;
+  void set_replica_set_from_discovery(instant now);
+  void open_session(const discovery::answer& upstream, instant now);
+  /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
+  [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
+  void save_tail_after(serial fork, const self_description& master);
+  void begin_session(instant now);
+  void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
+  /// Gives up the copy if `is_final` is set or too many attempts have failed.
+  void copy_failed(std::string text, bool is_final, instant now);
+
+  // follower_session.cpp: an open session
+  [[nodiscard]] bool in_session(session_id id, peer_id from) const;
+  /// The metadata to store before the first acknowledgement in a session.
+  [[nodiscard]] durable_meta meta_as_slave() const;
+  void apply(append received, instant now);
+  void update_from_master(const append& received, instant now);
+  void acknowledge(instant now);
+  [[nodiscard]] bool replica_set_shows_own_endpoints() const;
+  /// Called after a success. Resets the backoff, and forgets the last failure so that a repetition is reported.
+  void reset_failures();
+  void take_next_chunk(instant now);
+  void finish_snapshot(const snapshot_chunk& last_chunk, instant now);
+  void begin_write(write_kind kind, commit next);
+  void handle_apply_failure(const std::string& text, instant now);
+  /// Ends the session. If `reason` is set, sends `closed` to the other side.
+  void end_session(std::optional<refusal> reason, const std::string& text);
+  void lose_master(const std::string& text, instant now);
+  [[nodiscard]] duration silence_timeout() const;
+  [[nodiscard]] instant stage_deadline() const;
+
+  shared_state& shared_;
+  std::string copy_from_;  // the name of the replica to copy; empty for a slave that follows a master
+  std::optional<result<void>> copy_outcome_;
+  unsigned copy_failures_{0};
+  bool copies_from_caller_{false};
+  std::vector<replica_info> replicas_of_copy_;
+
+  stage stage_{stage::stopped};
+  instant due_{};
+  instant startup_deadline_{instant_never};
+  bool has_found_master_{false};
+  unsigned failures_{0};
+  std::string last_master_;
+  discovery discovery_;
+  std::optional<std::vector<self_description>> replicas_without_master_;
+  std::optional<instant> search_end_;
+  instant last_contact_{instant::min()};
+  bool has_seen_master_end_{false};
+  term announced_term_;  // of the last master that has made this slave search at once
+  attempt last_attempt_;
+  discovery::answer upstream_;  // the replica that was last asked for a session
+  std::optional<session> session_;
+  bool wants_snapshot_{false};
+  bool is_saving_tail_{false};
+  std::string dropped_tail_message_;
+  std::string last_failure_;  // the message of the last failure, so that a repeated failure is reported only once
+
+  std::optional<snapshot_receiver> receiver_;
+  write_kind pending_write_{write_kind::nothing};
+  std::optional<session_id> writing_session_;  // the session that began `pending_write_`
+};
+
+}  // namespace muster::replication
