@@ -58,8 +58,7 @@ class replica::state {
     if (shared_.journal.meta().lost) loss_ = loss_message(shared_.journal.meta(), shared_.options);
     if (shared_.options.initdb_from_replica) {
       shared_.transit(role_event::copy_at_start);
-      copier_.emplace(shared_, *shared_.options.initdb_from_replica);
-      copier_->start(now);
+      copier_.emplace(shared_, *shared_.options.initdb_from_replica, now);
     } else {
       starter_.start_as(shared_.role(), now);
     }
@@ -136,7 +135,7 @@ class replica::state {
     } else {
       shared_.journal.fail(now);
     }
-    if (!outcome && (owner == step_owner::leader || owner == step_owner::follower)) {
+    if (!outcome && (owner == step_owner::leader || owner == step_owner::follower || owner == step_owner::copy)) {
       shared_.storage_refused_at = now;
       shared_.storage_trouble =
           fmt::format("'{}' cannot store new changes: {}", shared_.options.name, outcome.error().message);
@@ -147,7 +146,8 @@ class replica::state {
       case step_owner::starter: starter_.handle_committed(outcome); break;
       case step_owner::succession: succession_.handle_committed(outcome, now); break;
       case step_owner::leader: leader_->handle_committed(outcome, now); break;
-      case step_owner::follower: (copier_ ? *copier_ : *follower_).handle_committed(outcome, now); break;
+      case step_owner::follower: follower_->handle_committed(outcome, now); break;
+      case step_owner::copy: copier_->handle_committed(outcome, now); break;
     }
     if (!outcome && outcome.error().code == errc::io_error) storage_failed(outcome.error(), now);
     proceed(now);
@@ -170,7 +170,7 @@ class replica::state {
     detect_pause(now);
     starter_.handle_discovery_complete(round);
     if (leader_) leader_->handle_discovery_complete(round);
-    if (copier_) copier_->handle_discovery_complete(round, now);
+    if (copier_) copier_->handle_discovery_complete(round);
     if (follower_) follower_->handle_discovery_complete(round, now);
     tick(now);
   }
@@ -203,7 +203,6 @@ class replica::state {
     detect_pause(now);
     if (now >= shared_.storage_trouble_end()) shared_.storage_trouble.clear();
     starter_.handle_tick(now);
-    if (copier_) copier_->handle_tick(now);
     if (follower_) follower_->handle_tick(now);
     if (leader_) leader_->handle_tick(now);
     shipper_.handle_tick(now);
@@ -357,19 +356,22 @@ class replica::state {
 
   void dispatch(peer_id from, const refused& received, instant now) {
     observe(received.from, now);
-    if (follower* receiver = current_follower()) receiver->handle_refused(from, received, now);
+    if (copier_) return copier_->handle_refused(from, received, now);
+    if (follower_) follower_->handle_refused(from, received, now);
   }
 
   void dispatch(peer_id from, const opened& received, instant now) {
-    if (follower* receiver = current_follower()) receiver->handle_opened(from, received, now);
+    if (copier_) return copier_->handle_opened(from, received, now);
+    if (follower_) follower_->handle_opened(from, received, now);
   }
 
   void dispatch(peer_id from, append received, instant now) {
-    if (follower* receiver = current_follower()) receiver->handle_append(from, std::move(received), now);
+    if (follower_) follower_->handle_append(from, std::move(received), now);
   }
 
   void dispatch(peer_id from, snapshot_chunk received, instant now) {
-    if (follower* receiver = current_follower()) receiver->handle_snapshot_chunk(from, std::move(received), now);
+    if (copier_) return copier_->handle_snapshot_chunk(from, std::move(received), now);
+    if (follower_) follower_->handle_snapshot_chunk(from, std::move(received), now);
   }
 
   void dispatch(peer_id from, const appended& received, instant now) {
@@ -383,12 +385,10 @@ class replica::state {
   }
 
   void dispatch(peer_id from, const closed& received, instant now) {
-    if (follower* receiver = current_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
-      const bool had_master = receiver->master_peer().has_value();
-      receiver->handle_closed(from, received, now);
-      if (had_master && !receiver->master_peer() && received.reason == refusal::handed_over) {
-        succession_.handle_appointment(now);
-      }
+    if (copier_) copier_->handle_closed(from, received, now);
+    if (!shipper_.handle_closed(from, received, now) && follower_ && follower_->master_peer()) {
+      follower_->handle_closed(from, received, now);
+      if (!follower_->master_peer() && received.reason == refusal::handed_over) succession_.handle_appointment(now);
     }
     advance_leader(now);
   }
@@ -397,10 +397,6 @@ class replica::state {
     if (received.reached == rejoin::step::order) return rejoining_.handle_order(from, received, now);
     if (received.reached == rejoin::step::done) disputes_.observe(received.from, now);
     orders_.handle_answer(received, now);
-  }
-
-  [[nodiscard]] follower* current_follower() noexcept {
-    return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr);
   }
 
   void advance_leader(instant now) {
@@ -422,12 +418,13 @@ class replica::state {
     if (is_halted()) return;
     if (orders_.proceed(now)) leader_->search_soon(now);
     if (arbitration_ && shared_.phase() == phase::copying) arbitration_->forget_history();
+    if (copier_) copier_->proceed(now);
     rejoining_.proceed(!succession_.check_idle() || (arbitration_ && arbitration_->is_claiming()), now);
-    const bool has_copy_ended = copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none;
+    const bool has_copy_ended = copier_ && copier_->outcome() && shared_.current_step_owner == step_owner::none;
     if (has_copy_ended && homecoming_.is_copying()) {
       homecoming_.finish(now);
     } else if (has_copy_ended) {
-      const result<void> outcome = *copier_->copy_outcome();
+      const result<void> outcome = *copier_->outcome();
       copier_.reset();
       if (!outcome) {
         starter_.refuse(outcome.error().message);
@@ -456,7 +453,6 @@ class replica::state {
       advance_leader(now);
     }
     referral_.proceed(now);
-    if (copier_) copier_->begin_steps(now);
     if (follower_) follower_->begin_steps(now);
     if ((leader_ || follower_) && shared_.current_step_owner == step_owner::none &&
         now >= shared_.journal.flush_due()) {
@@ -473,7 +469,8 @@ class replica::state {
     } else {
       shipper_.close_all(reason, cause.message);
     }
-    if (follower* receiver = current_follower()) receiver->stop();
+    if (copier_) return copier_->stop();
+    if (follower_) follower_->stop();
   }
 
   void storage_failed(const error& cause, instant now) {
@@ -487,7 +484,7 @@ class replica::state {
   shared_state shared_;
   log_shipper shipper_;
   starter starter_;
-  std::optional<follower> copier_;  ///< exists only while this replica copies a database
+  std::optional<database_copy> copier_;  ///< exists only while this replica copies a database
   std::optional<leader> leader_;
   std::optional<follower> follower_;  ///< a promotion only stops it, because its numbers of attempts must keep rising
   std::optional<arbitration> arbitration_;

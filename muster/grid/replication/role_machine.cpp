@@ -10,8 +10,7 @@ std::optional<role_state> transition(role_state from, role_event happened) noexc
   const bool is_starting = is_in(phase::asking, phase::copying, phase::storing_role);
   const bool is_new_master = from == role_state{role::master, phase::storing_role};
   const bool is_slave = from.role == role::slave && !is_in(phase::asking, phase::copying);
-  // A copy uses the sessions of a slave, but has only one phase.
-  const auto follow = [&](phase next) { return is_in(phase::copying) ? from : only_if(is_slave, role::slave, next); };
+  const auto follow = [&](phase next) { return only_if(is_slave, role::slave, next); };
   const auto try_again = [&](phase next) { return is_in(phase::refused) ? from : follow(next); };
 
   // The process is ending, but a write that it has begun may still complete.

@@ -32,12 +32,12 @@ TEST(role_machine, has_exactly_these_transitions) {
       {role_event::serve,              ".. .. M. ... ..... Xx Ff"},
       {role_event::serve_read_only,    ".. .. R. ... ..... Xx Ff"},
       {role_event::step_down,          "D. .. .. D.D ..... Xx Ff"},
-      {role_event::search,             ".. Cc .s ... ssssr Xx Ff"},
-      {role_event::open_session,       ".. Cc .o ... oooor Xx Ff"},
-      {role_event::catch_up,           ".. Cc .u ... uuuuu Xx Ff"},
+      {role_event::search,             ".. .. .s ... ssssr Xx Ff"},
+      {role_event::open_session,       ".. .. .o ... oooor Xx Ff"},
+      {role_event::catch_up,           ".. .. .u ... uuuuu Xx Ff"},
       {role_event::become_active,      ".. .. .. ... ..v.. Xx Ff"},
-      {role_event::be_refused,         ".. Cc .r ... rrrrr Xx Ff"},
-      {role_event::leave_master,       ".. Cc .s ... sssss Xx Ff"},
+      {role_event::be_refused,         ".. .. .r ... rrrrr Xx Ff"},
+      {role_event::leave_master,       ".. .. .s ... sssss Xx Ff"},
       {role_event::fail_storage,       "Ff Ff Ff FFF fffff Ff Ff"}};
   // clang-format on
   ASSERT_EQ(table.size(), static_cast<std::size_t>(role_event::fail_storage) + 1);

@@ -24,7 +24,7 @@ namespace muster::replication {
 
 /// A *step* is one commit to the store. Its owner is the part of the replica that began it and receives its outcome.
 /// A `flush` stores only metadata, and no part waits for its outcome.
-enum class step_owner : std::uint8_t { none, flush, starter, leader, follower, succession };
+enum class step_owner : std::uint8_t { none, flush, starter, leader, follower, succession, copy };
 
 /// The state that all parts of one replica share: the options, the journal, the phase, and the `effects` (messages,
 /// commits, etc.) that the caller of `replica::poll_ready` must carry out. For use inside this folder only.
@@ -121,6 +121,12 @@ struct shared_state {
 
   void send(peer_id to, message content, std::uint8_t version = handshake_version) {
     effects.messages.push_back({to, version, std::move(content)});
+  }
+
+  /// Closes a session that was granted after this replica had stopped waiting for it.
+  void decline_session(peer_id with, session_id id) {
+    send(with, closed{id, refusal::session_unwanted, fmt::format("'{}' has abandoned this attempt", options.name)},
+         options.versions.min);
   }
 
   void complete(ticket id, result<serial> outcome) { effects.completions.push_back({id, std::move(outcome)}); }

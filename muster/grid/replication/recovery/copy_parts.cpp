@@ -25,7 +25,7 @@ void copy_parts::leave_role(const std::string& reason) const {
 void copy_parts::adopt_replicas_of_copy(instant now) const {
   const auto& known = shared.journal.meta().known_replicas;
   while (!known.empty()) shared.journal.forget_replica(replica_info{known.back()}, now);
-  for (const auto& replica : copier->replicas_of_copy()) {
+  for (const auto& replica : copier->replicas()) {
     if (replica.name != shared.options.name) shared.journal.remember_replica(replica, now);
   }
 }

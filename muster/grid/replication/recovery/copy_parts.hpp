@@ -4,6 +4,7 @@
 #include <string>
 
 #include "muster/grid/replication/master/leader.hpp"
+#include "muster/grid/replication/recovery/database_copy.hpp"
 #include "muster/grid/replication/slave/follower.hpp"
 #include "muster/grid/replication/startup/starter.hpp"
 
@@ -17,7 +18,7 @@ struct copy_parts {
   replication::starter& starter;
   std::optional<replication::leader>& leader;
   std::optional<replication::follower>& follower;
-  std::optional<replication::follower>& copier;
+  std::optional<database_copy>& copier;
 
   /// Whether it could leave its role now.
   [[nodiscard]] bool is_idle() const;

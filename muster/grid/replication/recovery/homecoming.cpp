@@ -51,12 +51,12 @@ void homecoming::begin_copy(const discovery::answer& source, instant now) {
   former_role_ = shared.role();
   own_.leave_role(fmt::format("'{}' returns to the grid of '{}'", shared.options.name, source.replica.name));
   source_ = source.replica.name;
-  own_.copier.emplace(shared, source.replica.name).copy_from_caller(source, now);
+  own_.copier.emplace(shared, source, now);
   left_ = shared.history().database;
 }
 
 void homecoming::finish(instant now) {
-  const auto outcome = *own_.copier->copy_outcome();
+  const auto outcome = *own_.copier->outcome();
   auto& shared = own_.shared;
   const auto source = *std::exchange(source_, std::nullopt);
   auto next_role = role::slave;

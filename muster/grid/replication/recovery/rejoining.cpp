@@ -76,7 +76,7 @@ void rejoining::proceed(bool is_changing_role, instant now) {
       if (!shared_.effects.saves_database) handle_saved(std::string{}, now);
       return;
     case stage::copying:
-      if (own_.copier->copy_outcome() && shared_.current_step_owner == step_owner::none) end_copy(now);
+      if (own_.copier->outcome() && shared_.current_step_owner == step_owner::none) end_copy(now);
       return;
     case stage::catching_up:
       if (shared_.phase() == phase::active) return finish({});
@@ -105,12 +105,12 @@ void rejoining::handle_saved(const result<std::string>& folder, instant now) {
                  fmt::format("'{}' copies the database of '{}', as an operator has asked{}", name, master.replica.name,
                              folder->empty() ? "" : "; its own is saved in " + *folder));
   former_database_ = shared_.history().database;
-  own_.copier.emplace(shared_, master.replica.name).copy_from_caller(master, now);
+  own_.copier.emplace(shared_, master, now);
   enter(stage::copying);
 }
 
 void rejoining::end_copy(instant now) {
-  const result<void> outcome = *own_.copier->copy_outcome();
+  const result<void> outcome = *own_.copier->outcome();
   if (shared_.history().database != former_database_) own_.adopt_replicas_of_copy(now);
   // The arbiter's record does not vouch for this copy.
   if (outcome && shared_.options.has_arbiter) shared_.disk = uuid::random(shared_.random);

@@ -1,26 +1,17 @@
 #include "muster/grid/replication/slave/follower.hpp"
 
 #include <algorithm>
-#include <limits>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include "muster/grid/replication/journal/diverged_tail.hpp"
 #include "muster/grid/replication/recovery/copy_checks.hpp"
 
 namespace muster::replication {
 
 void follower::start(instant now) {
-  if (copy_from_.empty()) startup_deadline_ = now + shared_.options.startup_search_timeout;
+  startup_deadline_ = now + shared_.options.startup_search_timeout;
   search(now);
-}
-
-void follower::copy_from_caller(const discovery::answer& caller, instant now) {
-  copies_from_caller_ = true;
-  open_session(caller, now);
 }
 
 void follower::stop() {
@@ -46,9 +37,6 @@ void follower::back_off(instant now) {
 }
 
 void follower::search(instant now) {
-  if (copies_from_caller_) {
-    return copy_failed(fmt::format("'{}' has not sent its database", copy_from_), /*is_final=*/true, now);
-  }
   stage_ = stage::searching;
   shared_.transit(role_event::search);
   // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
@@ -59,20 +47,12 @@ void follower::search(instant now) {
 void follower::handle_description(peer_id from, const description& received, instant now) {
   if (stage_ != stage::searching) return;
   discovery_.handle_description(from, received, now);
-  // `copy_from_` names the replica whose database is to be copied. An old master that has stepped down or
-  // handed over may answer under that name too. In that case, keep waiting for its successor.
-  const bool is_source = is_copy_source(received.from) && received.from.phase != phase::stepped_down &&
-                         (received.from.role == role::master || copy_from_ != shared_.options.master_name);
-  if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
+  if (is_suitable(received.from)) {
     discovery_.end_by(now + shared_.options.discovery_grace);
     if (!std::exchange(has_found_master_, true) && is_catching_up_after_start()) {
       startup_deadline_ = now + shared_.options.startup_catch_up_timeout;
     }
   }
-}
-
-bool follower::is_copy_source(const self_description& other) const {
-  return other.name == copy_from_ || (copy_from_ == shared_.options.master_name && is_serving_master(other));
 }
 
 bool follower::is_suitable(const self_description& master) const {
@@ -87,9 +67,9 @@ void follower::finish_search(instant now) {
   discovery_.cancel();
   search_end_ = now;
   replicas_without_master_.reset();
-  if (auto found = copy_from_.empty() ? choose_master(now) : choose_copy_source(now)) {
+  if (auto found = choose_master(now)) {
     open_session(*found, now);
-  } else if (!copy_outcome_) {
+  } else {
     startup_deadline_ = instant_never;
     back_off(now);
   }
@@ -182,25 +162,6 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   return *best;
 }
 
-std::optional<discovery::answer> follower::choose_copy_source(instant now) {
-  std::vector<std::string> names;
-  const discovery::answer* best = nullptr;
-  const auto rank = [](const discovery::answer& answer) {
-    return std::tuple{is_serving_master(answer.replica), answer.replica.history.terms.current().number,
-                      answer.replica.history.last};
-  };
-  for (const auto& answer : discovery_.answers()) {
-    if (is_copy_source(answer.replica) && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
-    names.push_back(fmt::format("'{}'", answer.replica.name));
-  }
-  if (best != nullptr) return *best;
-  copy_failed(fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
-                          names.empty() ? std::string{"no other replica answers either"}
-                                        : fmt::format("answers came from {}", fmt::join(names, ", "))),
-              /*is_final=*/false, now);
-  return std::nullopt;
-}
-
 void follower::set_replica_set_from_discovery(instant now) {
   std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
   for (const auto& answer : discovery_.answers()) {
@@ -225,7 +186,7 @@ void follower::open_session(const discovery::answer& upstream, instant now) {
   due_ = now + shared_.options.open_timeout;
   shared_.transit(role_event::open_session);
   shared_.send(upstream.from, open{.attempt = last_attempt_.number,
-                                   .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
+                                   .purpose = open_purpose::follow,
                                    .wants_snapshot = wants_snapshot_,
                                    .from = shared_.describe_self()});
 }
@@ -233,28 +194,15 @@ void follower::open_session(const discovery::answer& upstream, instant now) {
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
   if (stage_ != stage::opening || received.attempt != last_attempt_.number || from != upstream_.from) return;
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
-  if (!copy_from_.empty()) {
-    copy_failed(received.message, !is_temporary, now);
-    if (!copy_outcome_) back_off(now);
-  } else if (is_temporary) {
-    back_off(now);
-  } else {
-    become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
-    back_off(now);
-  }
+  if (!is_temporary) become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
+  back_off(now);
 }
 
 void follower::handle_opened(peer_id from, const opened& received, instant now) {
   const bool is_awaited =
       stage_ == stage::opening && received.attempt == last_attempt_.number && from == upstream_.from;
   if (!is_awaited) {
-    if (!session_ || session_->id != received.session) {
-      shared_.send(from,
-                   closed{.session = received.session,
-                          .reason = refusal::session_unwanted,
-                          .message = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
-                   shared_.options.versions.min);
-    }
+    if (!session_ || session_->id != received.session) shared_.decline_session(from, received.session);
     return;
   }
   session_ = session{.id = received.session,
@@ -267,36 +215,23 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
                      .last_sent = now};
   follow_verdict verdict;
   if (!accept(received, verdict, now)) return;
-  if (copy_from_.empty()) {
-    for (const auto& replica : received.replicas.replicas) {
-      if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
-    }
-    last_master_ = received.from.name;
-    has_seen_master_end_ = false;
-    // A master without an arbiter does not keep the record true, so this slave gives up its place there.
-    if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
-    shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
-    shared_.report(
-        event_kind::master_found, received.from.name,
-        fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
-                    received.from.name, received.from.history.terms.current(), verdict.fork,
-                    received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
-  } else {
-    replicas_of_copy_ = received.replicas.replicas;
-    replicas_of_copy_.push_back({received.from.name, received.from.endpoints});
+  for (const auto& replica : received.replicas.replicas) {
+    if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
   }
+  last_master_ = received.from.name;
+  has_seen_master_end_ = false;
+  // A master without an arbiter does not keep the record true, so this slave gives up its place there.
+  if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
+  shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
+  shared_.report(
+      event_kind::master_found, received.from.name,
+      fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
+                  received.from.name, received.from.history.terms.current(), verdict.fork,
+                  received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
   shared_.transit(role_event::catch_up);
   shared_.trouble.clear();
-  if (verdict.has_tail && shared_.journal.log().size() == 0) {
-    shared_.report(
-        event_kind::tail_not_saved, shared_.options.name,
-        fmt::format("this replica drops changes {} to {}, which '{}' does not have. They are not saved, because its "
-                    "log does not hold them any more",
-                    next(verdict.fork), shared_.history().last, received.from.name));
-    verdict.has_tail = false;
-  }
-  if (verdict.has_tail) {
-    save_tail_after(verdict.fork, received.from);
+  if (verdict.has_tail && tail_.begin(verdict.fork, received.from, /*given_up=*/false)) {
+    stage_ = stage::saving_tail;
   } else {
     begin_session(now);
   }
@@ -310,16 +245,6 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
   if (!common_version(self.versions, {received.version, received.version})) {
     reason = refusal::no_common_version;
     text = no_common_version_message(self, received.from);
-  } else if (!copy_from_.empty()) {
-    if (received.plan == catch_up_plan::snapshot && received.from.history.has_database()) {
-      // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
-      // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
-      const auto found = compare(self.history, received.from.history);
-      verdict.has_tail = found.has_same_database() && self.history.last > found.fork;
-      verdict.fork = found.fork;
-      return true;
-    }
-    text = fmt::format("replica '{}' offers no snapshot", received.from.name);
   } else if (verdict.refused) {
     reason = *verdict.refused;
     text = verdict.message;
@@ -336,63 +261,18 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
     return true;
   }
   end_session(reason, text);
-  if (copy_from_.empty()) {
-    become_refused(event_kind::refused_master, received.from.name, text, now);
-    back_off(now);
-  } else {
-    copy_failed(text, /*is_final=*/true, now);
-  }
+  become_refused(event_kind::refused_master, received.from.name, text, now);
+  back_off(now);
   return false;
 }
 
-void follower::save_tail_after(serial fork, const self_description& master) {
-  stage_ = stage::saving_tail;
-  if (is_saving_tail_) {
-    return;  // an earlier session has begun to save the tail, and this session waits for the same write
-  }
-  const change_log& log = shared_.journal.log();
-  diverged_tail tail;
-  tail.replica = shared_.options.name;
-  tail.old_history = shared_.history();
-  tail.master_term = master.history.terms.current();
-  // Copy the whole tail without a size limit, because any change that is not copied would be lost.
-  log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
-                 tail.entries);
-  dropped_tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
-                                      shared_.history().last, master.name);
-  if (!log.reaches_back_to(fork)) {
-    dropped_tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
-  }
-  // Who copies a restored or forced database has decided already.
-  const bool is_given_up =
-      !copy_from_.empty() && compare(shared_.history(), master.history).shortfall != shortfall::by_promotion;
-  shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail),
-                                                .content = encode(tail),
-                                                .needs_decision = !is_given_up && may_be_acknowledged(tail)};
-  is_saving_tail_ = true;
-}
-
 void follower::handle_tail_saved(const result<std::string>& outcome, instant now) {
-  is_saving_tail_ = false;
-  if (outcome) {
-    shared_.report(event_kind::tail_saved, shared_.options.name,
-                   fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
-                               dropped_tail_message_, *outcome));
-  }
+  const auto saved = tail_.handle_saved(outcome);
   if (stage_ != stage::saving_tail) return;
-  if (outcome) {
-    begin_session(now);
-    return;
-  }
-  const std::string text =
-      fmt::format("changes that this replica must drop cannot be saved: {}", outcome.error().message);
-  end_session(refusal::storage, text);
-  if (copy_from_.empty()) {
-    become_refused(event_kind::tail_not_saved, shared_.options.name, text, now);
-    back_off(now);
-  } else {
-    copy_failed(text, /*is_final=*/true, now);
-  }
+  if (saved) return begin_session(now);
+  end_session(refusal::storage, saved.error().message);
+  become_refused(event_kind::tail_not_saved, shared_.options.name, saved.error().message, now);
+  back_off(now);
 }
 
 void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
@@ -402,16 +282,8 @@ void follower::become_refused(event_kind kind, const std::string& replica, const
   if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
 }
 
-void follower::copy_failed(std::string text, bool is_final, instant now) {
-  constexpr unsigned attempts_max = 3;
-  if (is_final || ++copy_failures_ >= attempts_max) {
-    stage_ = stage::stopped;
-    copy_outcome_ = fail(errc::unavailable, "{}", text);
-  }
-}
-
 void follower::observe(const self_description& other, instant now) {
-  if (!copy_from_.empty() || !is_serving_master(other)) return;
+  if (!is_serving_master(other)) return;
   if (!session_) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.
@@ -436,13 +308,12 @@ void follower::observe(const self_description& other, instant now) {
 }
 
 void follower::announce_endpoints(instant now) {
-  if (!copy_from_.empty()) return;
   last_attempt_.has_old_endpoints = true;
   if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
 }
 
 std::optional<replica_info> follower::current_master() const {
-  if (!session_ || !copy_from_.empty()) return std::nullopt;
+  if (!session_) return std::nullopt;
   return replica_info{session_->master.name, session_->master.endpoints};
 }
 

@@ -13,13 +13,13 @@
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/replication/shared_state.hpp"
 #include "muster/grid/replication/slave/snapshot_receiver.hpp"
+#include "muster/grid/replication/slave/tail_saver.hpp"
 #include "muster/grid/replication/startup/history_checks.hpp"
 
 namespace muster::replication {
 
 /// The receiving end of a replication session. A slave uses it to find and follow the master with the highest *term* (a
-/// master's period in office; each promotion begins a new one). If it is constructed with `copy_from`, the name of
-/// another replica, it instead copies that replica's database once.
+/// master's period in office; each promotion begins a new one).
 ///
 /// The follower applies changes in order, and acknowledges them once they are durable and visible to readers. When a
 /// session ends, it pauses and searches again.
@@ -30,12 +30,8 @@ namespace muster::replication {
 class follower {
  public:
   explicit follower(shared_state& shared) : shared_{shared} {}
-  follower(shared_state& shared, std::string copy_from) : shared_{shared}, copy_from_{std::move(copy_from)} {}
 
   void start(instant now);
-  /// In place of `start`, with `copy_from`: makes one attempt, over the connection that `caller` has opened. The copy
-  /// is stored as that of a slave, whatever role is configured.
-  void copy_from_caller(const discovery::answer& caller, instant now);
 
   void handle_description(peer_id from, const description& received, instant now);
   void handle_discovery_complete(std::uint64_t round, instant now);
@@ -64,7 +60,7 @@ class follower {
 
   [[nodiscard]] std::optional<replica_info> current_master() const;
   [[nodiscard]] std::optional<peer_id> master_peer() const {
-    return session_ && copy_from_.empty() ? std::optional{session_->peer} : std::nullopt;
+    return session_ ? std::optional{session_->peer} : std::nullopt;
   }
   /// See `options::startup_catch_up_timeout`. Once false, it stays false.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
@@ -79,11 +75,7 @@ class follower {
   [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
   /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
   [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
-  [[nodiscard]] bool is_writing() const noexcept { return is_saving_tail_ || pending_write_ != write_kind::nothing; }
-  /// With `copy_from`: the outcome of the copy, once it has ended.
-  [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copy_outcome_; }
-  /// With `copy_from`: the source, and the replicas that it remembers.
-  [[nodiscard]] const std::vector<replica_info>& replicas_of_copy() const noexcept { return replicas_of_copy_; }
+  [[nodiscard]] bool is_writing() const noexcept { return tail_.is_saving() || pending_write_ != write_kind::nothing; }
 
  private:
   enum class stage : std::uint8_t {
@@ -129,17 +121,12 @@ class follower {
   /// Whether a serving master is a copy of another one that has answered.
   [[nodiscard]] bool is_passed_over(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
-  [[nodiscard]] std::optional<discovery::answer> choose_copy_source(instant now);
-  [[nodiscard]] bool is_copy_source(const self_description& other) const;
   void set_replica_set_from_discovery(instant now);
   void open_session(const discovery::answer& upstream, instant now);
   /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
   [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
-  void save_tail_after(serial fork, const self_description& master);
   void begin_session(instant now);
   void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
-  /// Gives up the copy if `is_final` is set or too many attempts have failed.
-  void copy_failed(std::string text, bool is_final, instant now);
 
   // follower_session.cpp: an open session
   [[nodiscard]] bool in_session(session_id id, peer_id from) const;
@@ -152,7 +139,6 @@ class follower {
   /// Called after a success. Resets the backoff, and forgets the last failure so that a repetition is reported.
   void reset_failures();
   void take_next_chunk(instant now);
-  void finish_snapshot(const snapshot_chunk& last_chunk, instant now);
   void begin_write(write_kind kind, commit next);
   void handle_apply_failure(const std::string& text, instant now);
   /// Ends the session. If `reason` is set, sends `closed` to the other side.
@@ -162,12 +148,6 @@ class follower {
   [[nodiscard]] instant stage_deadline() const;
 
   shared_state& shared_;
-  std::string copy_from_;  // the name of the replica to copy; empty for a slave that follows a master
-  std::optional<result<void>> copy_outcome_;
-  unsigned copy_failures_{0};
-  bool copies_from_caller_{false};
-  std::vector<replica_info> replicas_of_copy_;
-
   stage stage_{stage::stopped};
   instant due_{};
   instant startup_deadline_{instant_never};
@@ -184,8 +164,7 @@ class follower {
   discovery::answer upstream_;  // the replica that was last asked for a session
   std::optional<session> session_;
   bool wants_snapshot_{false};
-  bool is_saving_tail_{false};
-  std::string dropped_tail_message_;
+  tail_saver tail_{shared_};
   std::string last_failure_;  // the message of the last failure, so that a repeated failure is reported only once
 
   std::optional<snapshot_receiver> receiver_;

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/replication/recovery/copy_checks.hpp"
 #include "muster/grid/replication/slave/follower.hpp"
 
 namespace muster::replication {
@@ -22,7 +21,7 @@ void follower::begin_steps(instant now) {
   if (shared_.current_step_owner != step_owner::none) return;
   if (stage_ == stage::receiving) {
     if (!receiver_) {
-      receiver_.emplace(shared_.machine.begin_install());
+      receiver_.emplace(shared_, session_->master);
       acknowledge(now);
     }
     take_next_chunk(now);
@@ -45,11 +44,8 @@ void follower::begin_steps(instant now) {
 durable_meta follower::meta_as_slave() const {
   durable_meta out = shared_.journal.meta();
   out.last_role = role::slave;
-  out.disk = copy_from_.empty() && !upstream_.replica.disk.is_none() ? shared_.disk : uuid{};
-  // After --initdb-from-replica, the start decides the role.
-  if (shared_.options.has_arbiter || copies_from_caller_ || copy_from_.empty()) {
-    out.appointed = shared_.appointment_as(role::slave);
-  }
+  out.disk = upstream_.replica.disk.is_none() ? uuid{} : shared_.disk;
+  out.appointed = shared_.appointment_as(role::slave);
   out.lost.reset();
   return out;
 }
@@ -181,43 +177,15 @@ void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, inst
 void follower::take_next_chunk(instant now) {
   auto chunk = receiver_->take_next();
   if (!chunk) return;
-  if (chunk->is_last) {
-    finish_snapshot(*chunk, now);
-    return;
+  if (chunk->is_last && chunk->history.terms != session_->master.history.terms) {
+    return handle_apply_failure(
+        fmt::format("the snapshot of '{}' is inconsistent at '{}': its term differs from the session's",
+                    session_->master.name, shared_.options.name),
+        now);
   }
-  auto rows = receiver_->add_to_state(*chunk);
-  if (!rows) {
-    handle_apply_failure(fmt::format("the snapshot of '{}' cannot be read at '{}': {}", session_->master.name,
-                                     shared_.options.name, rows.error().message),
-                         now);
-    return;
-  }
-  begin_write(write_kind::chunk, shared_.journal.begin_replacement_rows(chunk->index == 0, *std::move(rows)));
-}
-
-void follower::finish_snapshot(const snapshot_chunk& last_chunk, instant now) {
-  const history& master_history = session_->master.history;
-  result<void> validation = receiver_->finish(last_chunk);
-  if (validation && (last_chunk.history.database != master_history.database ||
-                     (copy_from_.empty() && last_chunk.history.terms != master_history.terms))) {
-    validation = fail(errc::corrupt, "its database or term differs from the session's");
-  }
-  if (!validation) {
-    handle_apply_failure(fmt::format("the snapshot of '{}' is inconsistent at '{}': {}", session_->master.name,
-                                     shared_.options.name, validation.error().message),
-                         now);
-    return;
-  }
-  durable_meta after = meta_as_slave();
-  after.history = last_chunk.history;
-  after.previous_terms.reset();  // `previous_terms` and `abandoned` describe the database that is being replaced
-  after.abandoned.reset();
-  if (copies_from_caller_ && restores_lost_master(shared_.journal.meta(), after.history)) {
-    after.last_role = role::master;
-    after.appointed = shared_.appointment_as(role::master);
-  }
-  begin_write(write_kind::snapshot,
-              shared_.journal.begin_replacement_swap(last_chunk.index == 0, std::move(after), last_chunk.recent));
+  auto step = receiver_->begin_commit(*chunk, meta_as_slave());
+  if (!step) return handle_apply_failure(step.error().message, now);
+  begin_write(chunk->is_last ? write_kind::snapshot : write_kind::chunk, *std::move(step));
 }
 
 void follower::handle_committed(const result<void>& outcome, instant now) {
@@ -230,24 +198,16 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
       const std::string text =
           fmt::format("'{}' cannot store its master's data: {}", shared_.options.name, outcome.error().message);
       end_session(refusal::storage, text);
-      if (copy_from_.empty()) {
-        become_refused(event_kind::storage_refused, shared_.options.name, text, now);
-        back_off(now);
-      } else {
-        copy_failed(text, /*is_final=*/true, now);
-      }
+      become_refused(event_kind::storage_refused, shared_.options.name, text, now);
+      back_off(now);
     }
     return;
   }
   if (kind == write_kind::changes) {
     shared_.machine.publish();
   } else if (kind == write_kind::snapshot) {
-    shared_.machine.install(std::move(*receiver_).take_sink());
-    shared_.report(
-        event_kind::snapshot_installed, session_ ? session_->master.name : std::string{},
-        fmt::format("'{}' has installed a snapshot at change {}", shared_.options.name, shared_.history().last));
+    receiver_->install();
     wants_snapshot_ = false;
-    if (!copy_from_.empty()) copy_outcome_ = result<void>{};
   }
   if (!is_same_session) {
     receiver_.reset();
@@ -276,10 +236,6 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
       receiver_.reset();
       reset_failures();
       stage_ = stage::following;
-      if (copy_outcome_) {
-        session_.reset();
-        stage_ = stage::stopped;
-      }
       break;
   }
   begin_steps(now);
@@ -288,11 +244,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
 void follower::handle_apply_failure(const std::string& text, instant now) {
   shared_.report(event_kind::apply_failed, session_->master.name, text);
   end_session(refusal::cannot_apply, text);
-  if (copy_from_.empty()) {
-    back_off(now);
-  } else {
-    copy_failed(text, /*is_final=*/true, now);
-  }
+  back_off(now);
 }
 
 void follower::end_session(std::optional<refusal> reason, const std::string& text) {
@@ -306,19 +258,15 @@ void follower::end_session(std::optional<refusal> reason, const std::string& tex
 }
 
 void follower::lose_master(const std::string& text, instant now) {
-  if (!copy_from_.empty()) {
-    copy_failed(fmt::format("'{}' did not finish sending its database: {}", copy_from_, text), /*is_final=*/false, now);
-  } else {
-    shared_.report(event_kind::master_lost, upstream_.replica.name,
-                   fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name,
-                               upstream_.replica.name, shared_.history().last, text));
-    if (shared_.replica_set.master_first) {
-      std::vector<replica_info> remaining = shared_.replica_set.replicas;
-      std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });
-      shared_.set_replicas(/*master_first=*/false, std::move(remaining));
-    }
+  shared_.report(event_kind::master_lost, upstream_.replica.name,
+                 fmt::format("'{}' has lost master '{}' at change {}: {}", shared_.options.name, upstream_.replica.name,
+                             shared_.history().last, text));
+  if (shared_.replica_set.master_first) {
+    std::vector<replica_info> remaining = shared_.replica_set.replicas;
+    std::erase_if(remaining, [&](const replica_info& replica) { return replica.name == upstream_.replica.name; });
+    shared_.set_replicas(/*master_first=*/false, std::move(remaining));
   }
-  if (!copy_outcome_) back_off(now);
+  back_off(now);
 }
 
 void follower::handle_closed(peer_id from, const closed& received, instant now) {
@@ -352,13 +300,7 @@ void follower::handle_tick(instant now) {
       if (discovery_.is_over(now) && shared_.current_step_owner != step_owner::follower) finish_search(now);
       return;
     case stage::opening:
-      if (now >= due_) {
-        if (copy_from_.empty()) {
-          back_off(now);
-        } else {
-          lose_master("it does not answer", now);
-        }
-      }
+      if (now >= due_) back_off(now);
       return;
     case stage::saving_tail:
     case stage::adopting: return;

@@ -23,6 +23,31 @@ std::optional<snapshot_chunk> snapshot_receiver::take_next() {
   return std::move(found.mapped());
 }
 
+result<commit> snapshot_receiver::begin_commit(const snapshot_chunk& chunk, durable_meta after) {
+  const auto reject = [this](std::string_view fault, const error& cause) {
+    return fail(cause.code, "the snapshot of '{}' {} at '{}': {}", sender_, fault, shared_.options.name, cause.message);
+  };
+  const bool is_first = chunk.index == 0;
+  if (!chunk.is_last) {
+    auto rows = add_to_state(chunk);
+    if (!rows) return reject("cannot be read", rows.error());
+    return shared_.journal.begin_replacement_rows(is_first, *std::move(rows));
+  }
+  if (const auto whole = finish(chunk); !whole) return reject("is inconsistent", whole.error());
+  after.history = chunk.history;
+  after.previous_terms.reset();  // these three describe the database that is being replaced
+  after.abandoned.reset();
+  after.lost.reset();
+  return shared_.journal.begin_replacement_swap(is_first, std::move(after), chunk.recent);
+}
+
+void snapshot_receiver::install() {
+  shared_.machine.install(std::move(sink_));
+  shared_.report(
+      event_kind::snapshot_installed, sender_,
+      fmt::format("'{}' has installed a snapshot at change {}", shared_.options.name, shared_.history().last));
+}
+
 result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_chunk& chunk) {
   std::vector<row_write> rows;
   if (auto added = sink_->add(chunk.content.view(), rows); !added) return fail(std::move(added).error());
@@ -34,6 +59,7 @@ result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_ch
 
 result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
   const history& snapshot_history = last_chunk.history;
+  if (snapshot_history.database != database_) return fail(errc::corrupt, "its database differs from the session's");
   // A snapshot must carry the id of its database; `has_database` checks that.
   if (!snapshot_history.has_database() ||
       snapshot_history.last.value() - snapshot_history.acknowledged.value() != last_chunk.recent.size()) {

@@ -5,19 +5,21 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
-#include "muster/grid/replication/state_machine.hpp"
+#include "muster/grid/replication/shared_state.hpp"
 
 namespace muster::replication {
 
 /// Puts the chunks of one snapshot in order, and builds a new state from them. The replica's current state stays
-/// untouched meanwhile.
+/// untouched until `install`.
 class snapshot_receiver {
  public:
-  explicit snapshot_receiver(std::unique_ptr<snapshot_sink> sink) : sink_{std::move(sink)} {}
+  snapshot_receiver(shared_state& shared, const self_description& sender)
+      : shared_{shared}, sender_{sender.name}, database_{sender.history.database} {}
 
   /// Buffers a chunk for `take_next`. Returns false if the chunk is already in the store; the caller must then
   /// acknowledge it again.
@@ -28,15 +30,23 @@ class snapshot_receiver {
   /// Marks the chunk from the last `take_next` as stored.
   void mark_stored() { early_chunks_.erase(next_index_++); }
 
+  /// Returns the commit that stores the chunk. That of the last chunk replaces the database, and stores `after` with
+  /// the snapshot's history. An error is a sentence for the operator.
+  [[nodiscard]] result<commit> begin_commit(const snapshot_chunk& chunk, durable_meta after);
+  /// Shows the new state to readers. Call it once the commit of the last chunk has succeeded.
+  void install();
+
+ private:
   /// Adds the chunk to the new state. Returns the rows that the caller must write to the store.
   [[nodiscard]] result<std::vector<row_write>> add_to_state(const snapshot_chunk& chunk);
   /// Checks that `last_chunk.recent` has one log entry for each change in the snapshot that is not yet acknowledged to
   /// its caller. Then checks the digest, and the new state as a whole. Fails with `corrupt` if a check fails.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last_chunk);
-  [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 
- private:
-  std::unique_ptr<snapshot_sink> sink_;
+  shared_state& shared_;
+  const std::string sender_;
+  const uuid database_;
+  std::unique_ptr<snapshot_sink> sink_{shared_.machine.begin_install()};
   std::map<std::uint64_t, snapshot_chunk> early_chunks_;
   std::uint64_t next_index_{0};
   std::uint64_t digest_{0};

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+
+#include "muster/grid/replication/shared_state.hpp"
+
+namespace muster::replication {
+
+/// Saves a replica's `diverged_tail` to a file before a snapshot replaces its data, and tells the operator about it.
+class tail_saver {
+ public:
+  explicit tail_saver(shared_state& shared) noexcept : shared_{shared} {}
+
+  /// Saves the changes after `fork`, which `sender` lacks, as far as the log holds them. They are `given_up` if an
+  /// operator has already decided against them. Returns whether the caller must wait for `handle_saved`.
+  [[nodiscard]] bool begin(serial fork, const self_description& sender, bool given_up);
+  /// After an error, the replica must keep its data.
+  [[nodiscard]] result<void> handle_saved(const result<std::string>& file);
+  [[nodiscard]] bool is_saving() const noexcept { return !message_.empty(); }
+
+ private:
+  shared_state& shared_;
+  std::string message_;  ///< describes the changes that are being saved
+};
+
+}  // namespace muster::replication
