@@ -15,7 +15,7 @@ from support.commands import muster, run
 from support.grid import MUSTER, PATIENCE_S, Member, Replica, wait_until
 from support.ice_client import IceGrid, communicator
 from support.nodes import Node, NodeGrid
-from support.ports import free_port
+from support.ports import free_port, keep_from_the_kernel
 
 USER, PASSWORD = "test", "any"
 # `openssl passwd -6 -salt move any`
@@ -36,6 +36,7 @@ class MovingGrid(NodeGrid):
         self.properties.update({"IceGrid.Registry.AdminPermissionsVerifier": None,
                                 "IceGrid.Registry.AdminCryptPasswords": passwords})
         self._locator = ""
+        self._advised_ports: list[str] = []
         self.node_properties: dict[str, Any] = {}
         self.secures_registrations = False  # the endpoints `Server` use TLS
         self.collocated_node: Node | None = None  # the stock master's process runs it, in place of its own
@@ -88,12 +89,15 @@ class MovingGrid(NodeGrid):
 
     def follow_advice(self, warnings: str) -> None:
         """Gives the stock master the lines that the import has named for step 2."""
+        self._advised_ports = re.findall(r"in step [23], .*Endpoints=.* -p (\d+)$", warnings, re.MULTILINE)
         for name, value in re.findall(r"set ([\w.]+)=(.*?)(?: in step 2|,|$)", warnings, re.MULTILINE):
             self.stock_master.properties[name] = value.replace("CN=NAME", "CN=Registry")
 
     def give_stock_master_another_port(self, port: int | None = None) -> None:
         """Step 2."""
         self.stock_master.stop()
+        for advised in self._advised_ports:
+            keep_from_the_kernel(int(advised))
         self.stock_master.client_port = port or free_port()
         self.stock_master.start()
         for node in self.nodes:

@@ -30,5 +30,12 @@ def free_ports(count):
             return first
 
 
+def keep_from_the_kernel(port):
+    """Keeps the kernel from reusing the ephemeral port of a server that has ended. A server can still bind it."""
+    holder = _reservations.enter_context(socket.socket())
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", port))
+
+
 def free_port():
     return free_ports(1)
