@@ -90,6 +90,7 @@ std::unique_ptr<verb_parser> command_tree() {
       .add("cluster", declare_operate);
   command_group{*muster, "Start a grid"}
       .add("agent", declare_agent)
+      .add("bootstrap", declare_operate)
       .add("registry", declare_registry)
       .add("node", declare_node)
       .add("tls", declare_tls)

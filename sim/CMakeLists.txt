@@ -44,7 +44,7 @@ endfunction()
 
 muster_seeds(replicas 50 500)
 muster_seeds(takeover 30 300)
-muster_seeds(grid 30 600)
+muster_seeds(grid 90 2000)
 muster_seeds(peers 20 200)
 muster_seeds(nodes 50 500)
 muster_seeds(allocations 50 500)

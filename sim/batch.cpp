@@ -26,6 +26,7 @@ namespace {
 
 constexpr std::size_t violation_bytes_max = 2000;
 constexpr std::size_t stored_failures_max = 256;
+constexpr std::size_t waiver_causes_max = 16;
 constexpr unsigned jobs_max = 256;
 
 /// Shared between processes, so it holds only plain values and atomics.
@@ -35,6 +36,10 @@ struct shared_results {
     std::uint64_t seed;
     std::array<char, violation_bytes_max> violation;
   };
+  struct waiver {
+    std::string_view cause;  ///< a literal has the same address in all forked processes
+    std::uint64_t seeds;
+  };
   struct worker {
     std::atomic<std::uint64_t> seed;  ///< the seed being run
     std::atomic<std::uint64_t> seeds_run;
@@ -43,6 +48,7 @@ struct shared_results {
     std::atomic<std::uint64_t> virtual_ms;
     std::atomic<std::uint64_t> slowest_us;
     std::atomic<std::uint64_t> slowest_seed;
+    std::array<waiver, waiver_causes_max> waivers;
   };
   std::atomic<std::uint64_t> next_seed;
   std::atomic<std::uint64_t> failure_count;
@@ -67,6 +73,13 @@ void add_failure(shared_results& shared, std::uint64_t seed, std::string_view te
   failure.is_complete.store(true);
 }
 
+void count_waiver(shared_results::worker& worker, std::string_view cause) {
+  const auto is_usable = [&](const shared_results::waiver& one) { return one.seeds == 0 || one.cause == cause; };
+  auto* const slot = std::ranges::find_if(worker.waivers, is_usable);
+  MUSTER_INVARIANT(slot != worker.waivers.end(), "a simulation has few causes of waivers");
+  *slot = {cause, slot->seeds + 1};
+}
+
 void run_worker(shared_results& shared, shared_results::worker& worker, const batch_options& options) {
   const std::uint64_t end = options.first + options.seeds;
   while (shared.failure_count.load() < options.failures_max) {
@@ -88,6 +101,7 @@ void run_worker(shared_results& shared, shared_results::worker& worker, const ba
     worker.virtual_ms.fetch_add(
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(out.virtual_time).count()));
     worker.seeds_run.fetch_add(1);
+    if (!out.waiver.empty()) count_waiver(worker, out.waiver);
     if (!out.violation.empty()) add_failure(shared, seed, out.violation);
   }
 }
@@ -112,6 +126,9 @@ batch_outcome collect(const shared_results& shared) {
     out.events += worker.events.load();
     out.work_done += worker.work_done.load();
     out.virtual_seconds += static_cast<double>(worker.virtual_ms.load()) / 1000;
+    for (const auto& [cause, seeds] : worker.waivers) {
+      if (seeds != 0) out.waivers[cause] += seeds;
+    }
     const double slowest_seconds = static_cast<double>(worker.slowest_us.load()) / 1'000'000;
     if (slowest_seconds > out.cpu_seconds_max) {
       out.cpu_seconds_max = slowest_seconds;

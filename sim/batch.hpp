@@ -3,7 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/outcome.hpp"
@@ -31,7 +33,8 @@ struct batch_outcome {
   double virtual_seconds{0};
   double cpu_seconds_max{0};  ///< the CPU time of the slowest seed
   std::uint64_t slowest_seed{0};
-  std::vector<batch_failure> failures;  ///< sorted by seed
+  std::vector<batch_failure> failures;                ///< sorted by seed
+  std::map<std::string_view, std::uint64_t> waivers;  ///< the number of seeds with each `run_outcome::waiver`
 };
 
 /// Runs a simulation once per seed, in `jobs` child processes. If a child crashes, the seed that it was

@@ -55,6 +55,17 @@ bool run_one(const world& simulated, std::size_t defect, const arguments& args) 
   return false;
 }
 
+void print_waivers(const muster::sim::batch_outcome& out) {
+  std::uint64_t total = 0;
+  for (const auto& [cause, seeds] : out.waivers) total += seeds;
+  if (total == 0) return;
+  const auto percent = [&](std::uint64_t seeds) {
+    return 100 * static_cast<double>(seeds) / static_cast<double>(out.seeds_run);
+  };
+  fmt::print("  healing without an operator was waived in {} seeds ({:.1f}%):\n", total, percent(total));
+  for (const auto& [cause, seeds] : out.waivers) fmt::print("  {:6.1f}%  {}\n", percent(seeds), cause);
+}
+
 bool run_many(const world& simulated, std::size_t defect, const arguments& args) {
   const auto out = muster::sim::run_batch({.first = args.first,
                                            .seeds = args.seeds,
@@ -67,6 +78,7 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& args)
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
              simulated.name, out.seeds_run, out.events, out.work_done, simulated.work_unit, out.virtual_seconds,
              out.slowest_seed, out.cpu_seconds_max);
+  print_waivers(out);
   for (const auto& failure : out.failures) {
     fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", simulated.name, failure.seed, failure.violation,
                replay_command(failure.seed, simulated, args));

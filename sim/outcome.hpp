@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "muster/base/instant.hpp"
@@ -22,6 +23,8 @@ struct run_outcome {
   /// How often each `replication::event_kind` (in sim/replicas) or `checker::situation` (in sim/peers) occurred,
   /// indexed by the enum's value. Tests check that each occurs with some seed.
   std::vector<std::uint64_t> events_of_kind;
+  /// Why the checker has not demanded that the system heals without an operator. A literal, or empty.
+  std::string_view waiver;
 };
 
 /// Fills in `out` from the other arguments when a run ends.

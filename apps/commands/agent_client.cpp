@@ -57,7 +57,7 @@ bool has_ice_locator(const property_arguments& arguments, const config::property
 
 }  // namespace
 
-result<agent_client> agent_client::connect(const config::property_map& properties) {
+result<agent_client> agent_client::connect(const config::property_map& properties, need needs) {
   const auto access = client::find_agent({.address = std::string{config::value_of(properties, config::agent_property)}},
                                          "--agent and MUSTER_ADDR take");
   if (!access) return fail(access.error());
@@ -69,6 +69,7 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
     const auto user = config::value_of(properties, "IceGridAdmin.Username");
     client.login_ = to_base64(fmt::format("{}:{}", user.empty() ? "muster" : user, password));
   }
+  if (needs == need::local_token) client.token_ = client.login_ = "";
   const auto answer = client.greet();
   if (!answer) return fail(answer.error());
   const auto refusal = printable(member_of_answer(*answer, "error"));
@@ -76,8 +77,8 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
     return fail(errc::incompatible, "what answers at {} is not Muster; name the agent with --agent or MUSTER_ADDR",
                 access->url);
   }
-  if (answer->status != 200) return fail(errc::unavailable, "the agent at {} refuses: {}", access->url, refusal);
-  return client;
+  if (answer->status == 200 || (answer->status == 503 && needs != need::replica)) return client;
+  return fail(errc::unavailable, "the agent at {} refuses: {}", access->url, refusal);
 }
 
 result<api::response> agent_client::greet() {
@@ -178,7 +179,8 @@ bool is_configured_for_ice(const property_arguments& arguments, const config::pr
   return has_ice_locator(arguments, properties) || (has_file && !properties.contains(config::agent_property));
 }
 
-result<grid_address> find_grid(std::string_view program, const property_arguments& arguments) {
+result<grid_address> find_grid(std::string_view program, const property_arguments& arguments,
+                               agent_client::need needs) {
   auto properties = load_tool_properties(program, arguments);
   if (!properties) return fail(properties.error());
   grid_address found{*std::move(properties), /*agent=*/std::nullopt};
@@ -188,7 +190,7 @@ result<grid_address> find_grid(std::string_view program, const property_argument
     }
     return found;
   }
-  auto agent = agent_client::connect(found.properties);
+  auto agent = agent_client::connect(found.properties, needs);
   if (!agent) return fail(agent.error());
   found.agent = *std::move(agent);
   return found;

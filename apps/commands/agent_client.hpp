@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -24,13 +25,21 @@ class agent_client {
     bool takes_changes{false};  ///< the replica and its master have the route `/api/v1/changes`
   };
 
+  /// What a command needs.
+  enum class need : std::uint8_t {
+    replica,
+    only_agent,   ///< it may reach no replica; the greeting is empty then
+    local_token,  ///< like `only_agent`, and the credentials are only the files in a server agent's data directory
+  };
+
   /// Finds the address and the credentials (docs/reference/command-line.md), and asks who answers there.
-  [[nodiscard]] static result<agent_client> connect(const config::property_map& properties);
+  [[nodiscard]] static result<agent_client> connect(const config::property_map& properties, need needs = need::replica);
 
   /// Blocks, within a timeout. A change that waits for servers has none worth the name, so another thread should
   /// meanwhile read: if the agent does not answer that, the change fails too.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
   [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
+  [[nodiscard]] bool has_only_root_token() const noexcept { return !root_token_.empty(); }
   /// Adds the locator, the login and the authority for a session over Ice. What `properties` has already stays.
   [[nodiscard]] result<config::property_map> complete_for_ice(config::property_map properties) const;
 
@@ -66,6 +75,7 @@ struct grid_address {
 [[nodiscard]] bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties);
 
 /// Loads a command's properties, and connects to the agent unless they are configured for Ice.
-[[nodiscard]] result<grid_address> find_grid(std::string_view program, const property_arguments& arguments);
+[[nodiscard]] result<grid_address> find_grid(std::string_view program, const property_arguments& arguments,
+                                             agent_client::need needs = agent_client::need::replica);
 
 }  // namespace muster::apps

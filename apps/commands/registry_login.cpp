@@ -32,7 +32,7 @@ result<ice::admin_client> registry_login::log_in() {
 }
 
 const result<grid_address>& registry_login::address() {
-  if (!address_) address_.emplace(find_grid("muster", properties_));
+  if (!address_) address_.emplace(find_grid("muster", properties_, needs_));
   return *address_;
 }
 

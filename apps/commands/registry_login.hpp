@@ -16,8 +16,8 @@ namespace muster::apps {
 class registry_login {
  public:
   registry_login(std::vector<std::pair<std::string, std::string>> properties,
-                 ice::admin_client::purpose session_purpose)
-      : properties_{std::move(properties)}, purpose_{session_purpose} {}
+                 ice::admin_client::purpose session_purpose, agent_client::need needs = agent_client::need::replica)
+      : properties_{std::move(properties)}, purpose_{session_purpose}, needs_{needs} {}
 
   /// Looks for the grid at the first call.
   [[nodiscard]] const result<grid_address>& address();
@@ -29,6 +29,7 @@ class registry_login {
 
   std::vector<std::pair<std::string, std::string>> properties_;
   ice::admin_client::purpose purpose_;
+  agent_client::need needs_;
   std::optional<result<grid_address>> address_;
   Ice::CommunicatorHolder communicator_;
   std::optional<result<ice::admin_client>> client_;

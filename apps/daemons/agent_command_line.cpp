@@ -16,21 +16,22 @@ constexpr const char* agent_description =
 constexpr const char* agent_examples = R"(# To try it:
 {program} --dev
 
-# On several machines, with certificates from `muster tls`. The first agent
-# founds the grid, the second joins it, and so does every other machine:
-{program} --server --bind 10.0.0.1 --tls /etc/muster/tls
-{program} --server --join 10.0.0.1 --tls /etc/muster/tls
-{program} --join 10.0.0.1,10.0.0.2 --tls /etc/muster/tls)";
+# On three servers, with certificates from `muster tls`. Afterwards, run
+# `muster bootstrap` once on one of them:
+{program} --server --join 10.0.0.1,10.0.0.2,10.0.0.3 --tls /etc/muster/tls
+
+# On every other machine:
+{program} --join 10.0.0.1,10.0.0.2,10.0.0.3 --tls /etc/muster/tls)";
 
 void add_agent_options(verb_parser& verb, agent_options& to) {
   verb.add_flag("--dev", to.is_dev, "Run a whole grid on loopback, and keep nothing. Implies --run-programs.");
   verb.add_flag("--server", to.is_server,
-                "Also run a replica. Without --join, it founds a grid if it has none. Later it starts in the role that "
-                "it had last.");
-  verb.add_value(
-          "--join", "HOST,...", to.join,
-          "The --bind addresses of replicas, each with `:PORT` if that is not 4061. One that runs is enough: the "
-          "agent learns the others from it, and remembers them.")
+                "Also run a replica. An empty one waits for a master or for `muster bootstrap`, but without --join it "
+                "creates a grid of its own. Later it starts in the role that it had last.");
+  verb.add_value("--join", "HOST,...", to.join,
+                 "The --bind addresses of all server agents, each with `:PORT` if that is not 4061. To join, one that "
+                 "runs is enough: the "
+                 "agent learns the others from it, and remembers them.")
       ->delimiter(',');
   verb.add_value("--etcd", "URL,...", to.etcd,
                  "With --server: etcd decides which replica is the master, so another takes over by itself.")
@@ -67,7 +68,7 @@ result<void> check_combination(const agent_command_line& line) {
     return refuse("--dev runs alone and keeps nothing, so it takes no --join, --etcd, --data or --tls; use --server");
   }
   if (!given.is_dev && !given.is_server && given.join.empty()) {
-    return refuse("give --dev to try it, --server to found a grid, or --join with the address of a server");
+    return refuse("give --dev to try it, --server to create a grid, or --join with the address of a server");
   }
   if (!given.is_server && !given.etcd.empty()) return refuse("--etcd: this option needs --server");
   if (!given.is_server && (line.start.force || line.start.read_only || line.start.initialise_from_replica)) {

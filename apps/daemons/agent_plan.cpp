@@ -220,6 +220,13 @@ std::string headline_of(const config::node_settings& settings, first_contact con
   }
   auto out = fmt::format("Muster agent '{}' {} yet, and keeps trying.\n", settings.name,
                          is_alone ? "reaches no other server agent" : "has not joined its grid");
+  if (contact.awaits_bootstrap) {
+    out +=
+        "  It is empty, and has found no server with data. To create a new grid, start all servers, and then run\n"
+        "  `muster bootstrap` once on one of them.\n";
+    std::erase_if(contact.failures,
+                  [](const auto& failed) { return failed.second.find("no data yet") != std::string::npos; });
+  }
   for (const auto& [endpoint, failure] : contact.failures) out += fmt::format("  {}: {}\n", endpoint, failure);
   return out + "  See docs/guide/troubleshooting.md#an-agent-does-not-join.\n\n";
 }

@@ -26,7 +26,10 @@ agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
   return {std::bind_front(&front_end::http_door::take_screened, &collocated->door()),
           std::bind_front(&registry_process::has_lost_database, collocated),
-          std::bind_front(&registry_process::knows_services, collocated)};
+          std::bind_front(&registry_process::knows_services, collocated),
+          std::bind_front(&registry_process::is_empty, collocated),
+          std::bind_front(&front_end::http_door::is_from_root, &collocated->door()),
+          collocated->door().first_token_file()};
 }
 
 }  // namespace

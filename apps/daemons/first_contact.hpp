@@ -12,6 +12,7 @@ struct first_contact {
   std::map<std::string, std::string> failures{};  ///< by the endpoint of a replica
   std::string local_locator{};                    ///< its proxy, or empty
   std::string trouble{};                          ///< of the replica in its own process, or empty
+  bool awaits_bootstrap{false};                   ///< that replica does
 };
 
 }  // namespace muster::apps

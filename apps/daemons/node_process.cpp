@@ -225,8 +225,9 @@ void node_process::start() {
     const bool starts_first = may_start_first && !lifetime_.wait(registry_ready_, own_replica_timeout);
     if (starts_first && !lifetime_.ends_within(/*timeout=*/{})) start_driver(/*collocated_locator=*/nullptr);
     if (!lifetime_.wait(registry_ready_, install_timeout)) {
-      // A service manager must not end the programs of an agent whose replica waits for an operator.
-      starts_first && registry_->has_lost_database() ? notify_ready() : greet();
+      // A replica without data may wait for an operator, whose `systemctl start` must return. Nor must a service
+      // manager end the agent's programs meanwhile.
+      starts_first && registry_->is_empty() ? notify_ready() : greet();
     }
     if (!lifetime_.wait(registry_ready_)) return;
     const auto locator = use_collocated_locator();
@@ -290,7 +291,10 @@ void node_process::greet() {
   if (lifetime_.ends_within(/*timeout=*/{})) return;
   if (!greeting_) return;
   auto contact = driver_.contact();
-  if (registry_) contact.trouble = registry_->trouble();
+  if (registry_) {
+    contact.trouble = registry_->trouble();
+    contact.awaits_bootstrap = registry_->awaits_founding() && settings_.registry->arbiter.kind.empty();
+  }
   std::fputs(std::exchange(greeting_, nullptr)(contact).c_str(), stdout);
   std::fflush(stdout);
 }

@@ -211,7 +211,7 @@ result<void> replica_core::open(std::function<void()> on_ready, const own_node& 
   peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
 
   auto replication = registry::to_replication_options(settings_);
-  if (!settings_.replication.founds_alone) replication.locators = peers_->configured_locators();
+  if (!settings_.replication.founds_alone || arbiter() == nullptr) replication.locators = peers_->configured_locators();
   auto service = registry::service::make({.instance_name = settings_.instance_name,
                                           .own_endpoints = host_->endpoints(),
                                           .dynamic_registration = settings_.dynamic_registration,
@@ -299,7 +299,8 @@ api::backend replica_core::backend_on(executor& door) const {
           [this] {
             os::mark_backed_up(storage_.directory.path());
             setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_.directory.path()));
-          }};
+          },
+          std::bind_front(&ice::replica_transport::forward_route, peers_.get())};
 }
 
 result<void> replica_core::add_servants(const ice::servant_context& adapters) {

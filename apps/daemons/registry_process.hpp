@@ -201,6 +201,8 @@ class registry_process final : public daemon_process {
 
   /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
   [[nodiscard]] bool has_lost_database() const { return core_->service().current()->past.is_lost; }
+  [[nodiscard]] bool is_empty() const { return core_->service().current()->term.is_none(); }
+  [[nodiscard]] bool awaits_founding() const { return core_->service().current()->past.awaits_founding; }
   [[nodiscard]] std::string trouble() const { return core_->service().current()->trouble; }
   [[nodiscard]] bool knows_services() const { return core_->service().current()->knows_services; }
 

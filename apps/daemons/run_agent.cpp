@@ -97,6 +97,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     case action::run: break;
   }
   drop_recovery_after_reload(line->start);
+  line->start.force |= line->options.is_dev;  // a trial must never give way to a real grid, and take its data
 
   auto plan = await_plan(program, *line);
   if (!plan) return fail_start(program, plan.error());

@@ -46,11 +46,12 @@ paths:
   /api/v1/events:
     get:
       operationId: listEvents
-      summary: A page of this replica's event log
+      summary: A page of a replica's event log
       x-right: read
       parameters:
         - $ref: "#/components/parameters/since"
         - $ref: "#/components/parameters/cursor"
+        - $ref: "#/components/parameters/replica"
       responses: {"200": {$ref: "#/components/responses/EventPage"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/sessions:
     get:
@@ -79,6 +80,14 @@ paths:
       summary: Revoke a token, and list the others
       x-right: admin
       responses: {"200": {$ref: "#/components/responses/Tokens"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/bootstrap:
+    post:
+      operationId: bootstrapGrid
+      summary: Make this empty server agent the master of a new grid; send its `root-token` from loopback
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/force"
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/replicas:
     get:
       operationId: listReplicas
@@ -96,7 +105,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       operationId: promoteReplica
-      summary: Make a replica the master; if there is no master, ask that replica itself
+      summary: Make a replica the master
       x-right: admin
       parameters:
         - $ref: "#/components/parameters/force"
@@ -569,12 +578,14 @@ components:
     delay:
       {name: delay, in: query, schema: {type: string},
        description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
+    replica: {name: replica, in: query, schema: {type: string}, description: "By default, the one that answers"}
     stale: {name: stale, in: query, schema: {type: boolean}, description: Any replica may answer}
     saved: {name: saved, in: query, schema: {type: boolean}, description: The caller has stored the backup}
     force:
       {name: force, in: query, schema: {type: boolean},
        description: "Even if a drain leaves a replica group or a deployed service without a member,
-         a sync ends a running rollout, a rollback deletes data, or a promotion loses changes"}
+         a sync ends a running rollout, a rollback deletes data, a promotion loses changes,
+         or a server does not answer at a bootstrap"}
     id:
       {name: id, in: query, schema: {type: array, items: {type: string}},
        description: "Ids, or patterns such as till-*"}
@@ -1141,7 +1152,10 @@ components:
       required: [name, state, passing, warning, critical, idle, starting, sources, tags, index]
       properties:
         name: {type: string}
-        state: {enum: [passing, degraded, failing, idle]}
+        state: {enum: [passing, degraded, failing, idle, unknown]}
+        stale:
+          type: boolean
+          description: Only from an agent that reaches no replica. If it does not know the instances, the state is unknown.
         passing: {type: integer}
         warning: {type: integer}
         critical: {type: integer}

@@ -44,6 +44,19 @@ machine* administrator::find_master() {
 
 // --- Commands ---
 
+void administrator::bootstrap(machine& server) {
+  if (server.replica() == nullptr) return;
+  server.replica()->service().roles().bootstrap(/*force=*/false, [this, &server](const auto& outcome) {
+    run_.say(server.name(), "** bootstrap: {}", outcome ? "done" : outcome.error().message);
+    for (const auto* other : grid_.servers()) {
+      const auto history = meta_of(other->disk.database).history;
+      if (outcome && history.has_database() && history.database != meta_of(server.disk.database).history.database) {
+        run_.report_violation("{} is bootstrapped although {} has data", server.name(), other->name());
+      }
+    }
+  });
+}
+
 void administrator::deploy(machine& master, const std::string& application, const ledger::copies& wanted) {
   run_.say(master.name(), "** deploys {} as {}", application, wanted);
   ledger_.note_deployment(application, wanted);

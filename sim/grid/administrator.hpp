@@ -26,6 +26,8 @@ class administrator {
   [[nodiscard]] machine* find_master();
 
   // Commands
+  /// Without --force, so it must never create a second grid.
+  void bootstrap(machine& server);
   /// Without copies, it removes the application.
   void deploy(machine& master, const std::string& application, const ledger::copies& wanted);
   void drain(machine& server, node_index node, bool is_drained);

@@ -40,7 +40,7 @@ const machine* find_latest_master(const site& grid) {
   return was_master(latest) ? latest : nullptr;
 }
 
-std::string find_conflict(const site& grid, const ledger& history, const machine& master) {
+std::string_view find_conflict(const site& grid, const ledger& history, const machine& master) {
   const auto latest = history_of_replica(master);
   const auto term = latest.terms.current();
   if (term.is_begun_by_copy()) return "the master runs on a copy";
@@ -51,19 +51,19 @@ std::string find_conflict(const site& grid, const ledger& history, const machine
     if (one->is_retired) continue;
     const auto own = history_of_replica(*one);
     const bool is_copy = own.has_database() && one->disk.database.provenance != provenance::grid;
-    if (is_copy) return one->name() + " runs on a copy, or on a new database";
+    if (is_copy) return "a replica runs on a copy, or on a new database";
     if (is_of_other_master(own, latest) || is_of_other_master(history_of_node(*one), latest)) {
-      return one->name() + " knows an independent master";
+      return "a machine knows an independent master";
     }
     if (own.has_database() && own.replicated > fork_point(own, latest)) {
-      return one->name() + " has replicated changes that the master lacks";
+      return "a replica has replicated changes that the master lacks";
     }
     const auto& log = one->disk.database.content.log;
     if (own.has_database() && own.last > fork_point(own, latest) && !log.contains(next(fork_point(own, latest)))) {
-      return one->name() + " cannot save all its changes";
+      return "a replica cannot save all its changes";
     }
     if (std::ranges::count(grid.servers(), one->replica_name, &machine::replica_name) > 1) {
-      return "two replicas are named " + one->replica_name;
+      return "two replicas have the same name";
     }
   }
   return {};

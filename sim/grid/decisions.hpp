@@ -1,6 +1,6 @@
 #pragma once
 
-#include <string>
+#include <string_view>
 
 #include "sim/grid/ledger.hpp"
 
@@ -11,7 +11,7 @@ namespace muster::sim::grid {
 /// The server that has begun the latest term, unless it has lost its role or its disk. Otherwise null.
 [[nodiscard]] const machine* find_latest_master(const site& grid);
 
-/// Why some machine cannot follow `master` without an operator. Empty if all can.
-[[nodiscard]] std::string find_conflict(const site& grid, const ledger& history, const machine& master);
+/// Why some machine cannot follow `master` without an operator. It is a literal, or empty if all can.
+[[nodiscard]] std::string_view find_conflict(const site& grid, const ledger& history, const machine& master);
 
 }  // namespace muster::sim::grid

@@ -153,7 +153,7 @@ bool remedies::follow(const problems::problem& shown, machine& reporter, machine
 }
 
 bool remedies::mend_replica(machine& replica, std::string_view advice, machine* master) {
-  if (master != nullptr && master->state()->serial == replication::serial{0} && mentions(advice, "has lost its data")) {
+  if (master != nullptr && mentions(advice, "has lost its data") && !mentions(advice, "replicas rejoin")) {
     admin_.copy_from(replica.replica_name, *master);
   } else if (master != nullptr && master != &replica &&
              (mentions(advice, "replicas rejoin") || mentions(advice, "--initdb-from-replica"))) {

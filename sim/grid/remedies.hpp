@@ -16,6 +16,8 @@ class remedies {
   remedies(site& grid, ledger& history, administrator& admin) : grid_{grid}, ledger_{history}, admin_{admin} {}
 
   void start();
+  /// Why the guarantees call for a decision; empty if they do not.
+  [[nodiscard]] std::string_view decision() const noexcept { return decision_; }
 
  private:
   /// Ends what the administrator has begun: stops, drains and pauses.
@@ -39,7 +41,7 @@ class remedies {
   instant quiet_until_{};
   std::uint64_t failed_promotions_{0};
   const machine* latest_master_{nullptr};  ///< when the faults have ended
-  std::string decision_;                   ///< why an operator is needed
+  std::string_view decision_;
   instant heals_by_{};
   std::string last_refusal_;
 };

@@ -117,9 +117,13 @@ void replica_links::receive(std::uint64_t peer, const trust::peer& origin, repli
     if (verdict == replication::answer_verdict::stranger && !way.is_configured) {
       for (const auto& known : way.recorded) service_->forget_replica(known);
     }
+    if (verdict == replication::answer_verdict::invited) {
+      send(
+          {replication::peer_id{peer}, replication::handshake_version, invitation(round->question, answer->from.name)});
+    }
     if (verdict != replication::answer_verdict::counts) return;
     service_->handle_message(replication::peer_id{peer}, std::move(message));
-    return service_->handle_locator_answer(locator_address_of(machine));
+    return service_->handle_locator_answer(locator_address_of(machine), round->question.round);
   }
   service_->handle_message(replication::peer_id{peer}, std::move(message));
 }
@@ -143,9 +147,12 @@ void replica_links::discover(replication::discover request) {
 
 void replica_links::ask_locator(const search_pointer& round, node_index machine, bool is_configured) {
   network_.ask_locator(machine_, machine, strand_.guarded([=, this](const network::replica_list& listed) {
-    if (listed && machine == machine_) service_->handle_locator_answer(locator_address_of(machine));
+    if (listed && machine == machine_) {
+      service_->handle_locator_answer(locator_address_of(machine), round->question.round);
+    }
     for (const auto other : listed.value_or(std::vector<node_index>{})) {
       round->trails[other].is_configured |= is_configured;
+      round->trails[other].is_listed |= is_configured && other == machine;
       ask_replica(round, other);
     }
   }));

@@ -7,7 +7,7 @@ namespace {
 
 /// Those of `muster agent --server`.
 config::registry_settings settings_of(const surroundings& around, const std::string& name, const start_options& start) {
-  const bool is_founder = around.machine == 0 && !around.run.has_arbiter;
+  const bool is_founder = around.machine == 0 && !around.run.has_same_lines;
   config::property_map properties{
       {"IceGrid.Registry.ReplicaName", name},
       {"IceGrid.Registry.LMDB.Path", "registry"},
@@ -17,6 +17,7 @@ config::registry_settings settings_of(const surroundings& around, const std::str
       {"Ice.Default.Locator", "IceGrid/Locator:tcp -h a -p 4061"},
       {"IceGrid.Registry.NodeSessionTimeout", "10"},
       {"Muster.Registry.Agents", "1"},
+      {"Muster.Registry.FirstTokenFile", "admin-token"},
       {"Muster.Registry.FirstRole", is_founder || start.force || start.takes_role ? "master" : "slave"}};
   if (around.run.is_plain && !start.force) properties.erase("Muster.Registry.FirstRole");
   if (around.run.has_arbiter) {

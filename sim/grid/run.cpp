@@ -20,10 +20,12 @@ class grid_run {
   grid_run(std::uint64_t seed, const seed_options& options)
       : run_{seed, options}, fault_time_{options.is_long ? 6 * fault_time : fault_time} {
     outcome_.seed = seed;
-    grid_.joins_all_servers = run_.has_arbiter || run_.random.chance(1, 2);
+    grid_.joins_all_servers = run_.has_same_lines || run_.random.chance(1, 2);
     outcome_.scenario =
         fmt::format("{}, {} arbiter, --join names {}", run_.is_plain ? "plain registries" : "agents",
-                    run_.has_arbiter ? "an" : "no", grid_.joins_all_servers ? "all servers" : "the founder");
+                    run_.has_arbiter ? "an" : "no", grid_.joins_all_servers ? "all servers" : "the first server");
+    if (run_.has_same_lines) outcome_.scenario += ", the same command line";
+    if (run_.is_ordinary) outcome_.scenario += ", only ordinary faults";
     for (node_index index = 0; index < machine_names.size(); ++index) {
       grid_.all.push_back(
           &grid_.machines.emplace_back(run_, grid_.net, grid_.arbiter, index, locator_of(index), checker_));
@@ -34,19 +36,27 @@ class grid_run {
     for (auto* one : grid_.agents()) one->boot();
     checker_.start();
     admin_.start();
+    if (run_.has_same_lines && !run_.has_arbiter) {
+      // Two operators have the same idea.
+      const auto time = seconds{2} + run_.up_to(seconds{10});
+      for (const auto delay : {time, time + run_.up_to(milliseconds{10})}) {
+        run_.clock.after(delay, [this] { admin_.bootstrap(grid_.any_server()); });
+      }
+    }
     const auto deploy = [this] { deploy_first(/*count=*/6); };
     await_health([=, this] { run_.has_releases ? drill_.start([=, this] { await_health(deploy); }) : deploy(); });
     while (run_.step()) {
     }
     outcome_.work_done = admin_.changes_acknowledged();
     outcome_.events_of_kind = checker_.problems_seen();
+    outcome_.waiver = remedies_.decision();
     finish_outcome(outcome_, run_.violation, run_.clock, run_.log);
     return outcome_;
   }
 
  private:
   [[nodiscard]] std::vector<node_index> locator_of(node_index machine) {
-    if (machine == 0 && !run_.has_arbiter) return {0};
+    if (machine == 0 && !run_.has_same_lines) return {0};
     std::vector<node_index> out{0};
     if (grid_.joins_all_servers) out = {0, 1, 2};
     if (!grid_.joins_all_servers && machine < server_count) out.push_back(machine);

@@ -28,6 +28,10 @@ enum class sabotage : std::uint8_t {
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
+/// Such a run loses no data and no machine, and its operator only deploys, drains, reloads and switches over. So it
+/// tests the promise that the grid heals by itself, which the other runs often have to waive.
+[[nodiscard]] constexpr bool has_only_ordinary_faults(std::uint64_t seed) noexcept { return seed % 13 >= 4; }
+
 /// Runs three servers and three plain agents, with an arbiter for every third seed. An `administrator` works on them
 /// while a `fault_injector` strikes. Then the faults end, and the administrator's `remedies` must heal the grid. Every
 /// fourth seed has roles, and a `theft`, and every fifth has `releases`, which begin with a `rollout_drill`. One in

@@ -10,7 +10,8 @@ namespace {
 
 /// Whether some seed breaks the promise with these words. `first` shortens the search for a rare one.
 bool is_found(sabotage defect, std::string_view words, std::uint64_t first = 1) {
-  for (std::uint64_t seed = first; seed < first + 600; ++seed) {
+  for (std::uint64_t seed = first; seed < first + 2000; ++seed) {
+    if (has_only_ordinary_faults(seed)) continue;
     if (run_seed(seed, {static_cast<std::size_t>(defect)}).violation.find(words) != std::string::npos) return true;
   }
   return false;
@@ -84,7 +85,8 @@ TEST(simulated_grid, meets_each_problem_of_replicas_nodes_and_disks) {
                       slave_missing, slave_behind,        node_down,          node_never_connected,
                       agent_missing, other_grid,          servers_kept,       disk_failing,
                       disk_filling,  installation_failed, revocation_missing, changes_set_aside};
-  for (std::uint64_t seed = 1; seed <= 600 && !missing.empty(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 2000 && !missing.empty(); ++seed) {
+    if (has_only_ordinary_faults(seed)) continue;
     const auto seen = run_seed(seed, {}).events_of_kind;
     std::erase_if(missing, [&](problems::kind kind) { return seen.at(static_cast<std::size_t>(kind)) != 0; });
   }

@@ -19,7 +19,7 @@ namespace muster::sim::grid {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// The servers come first, and the first of them founds the grid. The spare machine runs only a copy of a replica.
+/// The servers come first. The spare machine runs only a copy of a replica.
 inline constexpr auto machine_names = std::to_array<std::string_view>({"a", "b", "c", "d", "e", "f", "spare"});
 inline constexpr node_index server_count = 3;
 inline constexpr node_index agent_count = 6;
@@ -33,6 +33,8 @@ struct run_state {
         has_roles{seed % 4 == 0},
         has_releases{seed % 5 == 0},
         is_plain{(seed % 7 == 2 || seed % 7 == 3) && !has_arbiter && !has_roles},
+        has_same_lines{has_arbiter || (!is_plain && seed % 11 < 6)},
+        is_ordinary{has_only_ordinary_faults(seed)},
         random{seed},
         log{options.trace} {}
 
@@ -43,6 +45,10 @@ struct run_state {
   /// The machines are configured as `muster registry` and `muster node`: the name `Master` gives a replica its role,
   /// and nodes store no plans.
   const bool is_plain;
+  /// All servers have the same command line. Otherwise the first one has no --join, and creates a grid when it is
+  /// empty.
+  const bool has_same_lines;
+  const bool is_ordinary;  ///< see `has_only_ordinary_faults`
   prng random;
   trace log;
   scheduler clock{};

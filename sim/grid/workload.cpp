@@ -1,5 +1,7 @@
 #include "sim/grid/workload.hpp"
 
+#include <algorithm>
+
 #include "sim/faults.hpp"
 
 namespace muster::sim::grid {
@@ -16,9 +18,10 @@ void workload::start(instant end) {
       promote();
     } else if (roll < 16) {
       admin_.back_up(grid_.any_server());
+      bootstrap_by_mistake();
     } else if (roll < 17) {
       grid_.any_agent().reload();
-    } else if (!admin_.is_busy()) {
+    } else if (!admin_.is_busy() && !run_.is_ordinary) {
       begin_procedure();
     }
     start(end);
@@ -56,8 +59,15 @@ void workload::drain_or_resume() {
   admin_.drain(grid_.any_server(), node, ledger_.is_drained.at(node) == false);
 }
 
+void workload::bootstrap_by_mistake() {
+  const auto has_data = [](const machine* server) { return meta_of(server->disk.database).history.has_database(); };
+  if (!run_.has_same_lines || std::ranges::none_of(grid_.servers(), has_data)) return;
+  for (auto* server : grid_.servers()) admin_.bootstrap(*server);
+}
+
 void workload::promote() {
   auto& successor = grid_.any_server();
+  if (run_.is_ordinary && (!successor.state() || successor.state()->master_name.empty())) return;
   if (successor.state() && !successor.state()->master_name.empty() && run_.random.chance(2, 3)) return;
   admin_.promote(successor, /*force=*/false, [this, &successor](const std::string& refusal) {
     if (is_bold_ && refusal.find("--force") != std::string::npos && run_.random.chance(1, 2)) {

@@ -18,6 +18,7 @@ class workload {
 
  private:
   void drain_or_resume();
+  void bootstrap_by_mistake();
   void promote();
   void begin_procedure();
 
@@ -25,7 +26,7 @@ class workload {
   run_state& run_{grid_.run};
   ledger& ledger_;
   administrator& admin_;
-  const bool is_bold_{run_.random.chance(1, 2)};  ///< it forces, restores and imports
+  const bool is_bold_{run_.random.chance(1, 2) && !run_.is_ordinary};  ///< it forces, restores and imports
 };
 
 }  // namespace muster::sim::grid

@@ -70,7 +70,7 @@ class ApiTest(OperatorTest):
                          {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons",
                           "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange", "forgetNode",
                           "revokeNode", "listRevocations", "rejoinReplica", "beginBackup", "readBackup", "endBackup",
-                          "applyChanges"})
+                          "applyChanges", "bootstrapGrid"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

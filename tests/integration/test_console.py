@@ -276,6 +276,15 @@ class ConsoleTest(ServiceTest):
         self.page.wait_text("Promote a slave: done")
         self.page.wait_text("slave1", "[aria-rowindex='2']")
 
+    def test_a_dead_master_does_not_vanish_from_the_overview(self):
+        self.start_replicas("slave1")
+        former_master, self.master = self.grid.replicas
+        self.open()
+        self.page.wait_text("master · term 1", ".replica-boxes")
+        former_master.kill()
+        self.page.wait_text("does not answer", ".replica-boxes")
+        self.page.wait_text("1 missing")
+
     def test_takeover_is_paused_and_resumed_and_the_page_shows_the_new_master(self):
         etcd = self.enterContext(Etcd())
         first, self.master = self.grid.add("first"), self.grid.add("second")

@@ -57,7 +57,22 @@ class ProblemTest(OperatorTest):
         self.admin.startServer("a")
         self.wait_registered("a")
         self.admin.stopServer("a")
-        self.wait_problems(stopped)
+        self.wait_problems()
+
+    def test_a_stopped_manual_server_is_no_problem_unless_it_has_crashed(self):
+        self.start_grid()
+        self.deploy(server("a", activation="manual"), member("b", activation="manual"),
+                    member("c", activation="manual"), groups=[group()])
+        wait_until(lambda: self.column("state", "servers", "list") == ["inactive"] * 3, "the node has reported them")
+        self.wait_problems()
+        for name, problem in (("a", "service_unavailable a.Hello"), ("c", "group_unavailable group")):
+            self.admin.startServer(name)
+            wait_until(lambda: self.column("uptime_s", "servers", "list", name)[0] >= 2, "it has started for good")
+            os.kill(self.admin.getServerPid(name), signal.SIGKILL)
+            self.assertIn("has failed", self.wait_problems(problem)[problem])
+            self.admin.startServer(name)
+            self.admin.stopServer(name)
+            self.wait_problems()
 
     def test_a_failed_installation_shows(self):
         self.start_grid()

@@ -15,13 +15,13 @@ class SourceTest(ServiceTest):
     def states(self):
         return {service["name"]: service["state"] for service in self.json("services", "list")}
 
-    def test_adapters_are_services_and_a_problem_unless_they_start_on_demand(self):
+    def test_adapters_are_services_and_no_problem_before_their_first_start(self):
         self.start_replicas()
         node = self.start_node()
         described = {"Muster.Service.Tags": "a, Host(x,y)", "Muster.Service.Meta.os": "${node.os}"}
         self.deploy(member("m", described), server("lazy"), server("manual", activation="manual"), groups=[group()])
-        self.wait_problems("service_unavailable manual.Hello")
         self.assertEqual(self.ask("group"), "m")
+        self.wait_problems()
         self.assertEqual(self.states(), {"group": "passing", "lazy.Hello": "idle", "manual.Hello": "failing"})
         [found] = self.agent.get("catalog/service/group")
         self.assertEqual((found["ServiceTags"], found["ServiceMeta"]), (["a", "Host(x,y)"], {"os": "Linux"}))

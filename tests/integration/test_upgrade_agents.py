@@ -157,6 +157,16 @@ class EachDirectionSince050(EachDirection):
 
 
 class EachDirectionSince060(EachDirectionSince050):
+    def test_events_name_the_log_that_needs_an_upgrade_and_a_slave_replaces_the_dead_master(self):
+        self.agent = self.add("b", self.plain_program, "--server", self.server).start()
+        wait_until(lambda: "log of replica 'b' cannot be read" in self.command_of(MUSTER, "events"), "it warns")
+        self.assertIn("add_token", self.command_of(MUSTER, "events"))
+        third = self.add("c", self.server_program, "--server", self.server).start()
+        self.server.kill()
+        for slave in (self.agent, third):
+            wait_until(lambda: "no_master" in slave.muster("status"), "the slave has noticed the loss")
+        self.command_of(MUSTER, "replicas", "promote", "c")
+
     def test_both_run_and_register_instances_with_named_ports_and_answer_for_those_of_the_other(self):
         self.command_of(self.plain_program, "run", "web", "--copies", 2, "--on", "a,n", "--", "./web", "{port}",
                         "{port.admin}")

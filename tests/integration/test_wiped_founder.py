@@ -69,15 +69,47 @@ class WipedFounderTest(FoundedGridTest):
         self.assertEqual(self.founder.muster("token", "list", "--quiet").split(), ["admin", "deployer"])
         self.assertTrue(is_alive(self.pid))
 
-    def test_it_takes_no_database_from_a_replica_that_does_not_remember_its_name(self):
-        self.wipe(self.founder)
+    def replace_by_another_name(self, machine):
+        self.wipe(machine)
         other = self.add("z", "--server")
         for port in ("client_port", "server_port", "internal_port"):
-            setattr(other, port, getattr(self.founder, port))
-        other.start()
-        self.slave.wait_log("event=replica_passed_over")
+            setattr(other, port, getattr(machine, port))
+        other.start(wait=False)
+        return other
+
+    def test_it_takes_no_database_from_a_replica_that_neither_remembers_nor_lists_it(self):
+        other = self.replace_by_another_name(self.slave)
+        self.founder.wait_log("event=replica_passed_over")
         self.wait_roles(other, z="master")
         self.assertEqual(other.api().get("/applications"), [])
+
+    def test_a_server_of_another_name_gives_way_to_a_grid_that_lists_its_address(self):
+        self.replace_by_another_name(self.founder).wait_health({"n/web-1": "passing"})
+
+    def promote_slave_and_forget_founder(self):
+        self.wipe(self.founder)
+        self.wait_problems(self.slave, "no_master")
+        self.slave.muster("replicas", "promote", "b")
+        self.slave.muster("replicas", "forget", "a", token=self.token)
+
+    def test_a_forgotten_first_server_does_not_stay_the_master_of_a_second_grid(self):
+        self.promote_slave_and_forget_founder()
+        self.founder.start(wait=False).wait_health({"n/web-1": "passing"})
+        self.wait_roles(self.slave, a="slave", b="master")
+
+    def test_a_forced_one_keeps_its_grid_and_does_not_depose_the_restarted_master(self):
+        self.promote_slave_and_forget_founder()
+        self.founder.start("--force")
+        self.slave.reload().muster("token", "create", "deployer")
+        self.wait_roles(self.founder, a="master")
+        self.assertEqual(self.founder.api().get("/applications"), [])
+
+    def test_a_revoked_one_gets_no_data(self):
+        self.promote_slave_and_forget_founder()
+        self.slave.muster("nodes", "revoke", "a", token=self.token)
+        self.founder.start()
+        self.slave.reload().wait_log("event=replica_passed_over")
+        self.assertEqual(self.founder.api().get("/applications"), [])
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ class download {
     const auto rows_of = [](const boost::json::value& part) { return bytes_from_base64(operate::field(part, "rows")); };
     return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).map(rows_of); }, take);
   }
-  /// With `is_saved`, the replica notes the time for its metric.
+  /// With `is_saved`, the replica records an event, and for a master's data the time for its metric.
   void end(bool is_saved) const {
     (void)source_.call("DELETE", {"backups", id_}, {place_.front(), {"saved", is_saved ? "true" : "false"}});
   }

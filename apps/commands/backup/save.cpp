@@ -25,9 +25,18 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
                                    bytes_from_base64(field(*about, "revocations")),
                                    about->at("bytes_max").to_number<std::uint64_t>()};
   const auto size = os::write_backup(line.name, heading, std::bind_front(&download::read, &data));
-  data.end(/*is_saved=*/size && of_master);
+  // A replica before 0.7.0, which lacks this field, would count a stale backup in its metric.
+  const auto isolated = field(*about, "isolated");
+  data.end(/*is_saved=*/size && (of_master || !isolated.empty()));
   if (!size) return fail(size.error());
   if (!of_master) print_warning(line.program, "no master has confirmed this data, so it may lack changes");
+  if (isolated == "true") {
+    print_warning(
+        line.program,
+        printable(fmt::format(
+            "master '{}' reaches none of its slaves; if one of them was promoted, this backup lacks its changes",
+            replica)));
+  }
   print_result(line.writes_json,
                {{"folder", api::to_json_text(line.name)},
                 {"bytes", *size},

@@ -46,8 +46,8 @@ result<void> read_since(std::string_view text, events_command_line& line) {
 void declare_events(verb_parser& verb, events_command_line& line) {
   verb.alias("event")->description("Show who changed what, and when.");
   verb.manual = {.description =
-                     "Each replica has its own event log. The command reads it from the replica's database "
-                     "directory, or without one asks the running replica.",
+                     "Each replica has its own event log. The command merges the logs of all running replicas, and "
+                     "names those that it cannot read. With --replica or a database directory, it shows only that log.",
                  .examples = R"({program} --since 2h
 {program} /var/lib/muster/master/db
 {program} --Ice.Config=/etc/muster/master.conf --follow --json

@@ -4,7 +4,7 @@
 #include <boost/json/parse.hpp>
 
 #include "apps/commands/events/events_command_line.hpp"
-#include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/events/grid_events.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/common/configuration.hpp"
 #include "apps/subcommands.hpp"
@@ -19,7 +19,6 @@ namespace {
 
 constexpr std::string_view events_program = "muster events";
 constexpr std::chrono::milliseconds follow_interval{100};
-constexpr std::string_view gap_warning = "events are missing here: their files were deleted before they could be read";
 
 int fail_events_command(std::string_view message, int exit_code) {
   print_error(events_program, message);
@@ -57,19 +56,18 @@ void print_stored_event(const std::string& json_line, const config::events_comma
 
 int print_remote_events(const config::events_command_line& options) {
   const operate::api_client registry{options.properties};
-  // The master records the changes, so a slave's log is nearly empty.
-  const bool asks_master = registry.can_pass_to_master();
-  for (std::string cursor;;) {
-    operate::pairs parameters{{"since", options.since_time}, {"cursor", cursor}};
-    if (asks_master) parameters.emplace_back("at", "master");
-    const auto page = registry.call("GET", {"events"}, parameters);
-    if (!page) return fail_events_command(page.error().message, /*exit_code=*/1);
-    if (page->at("gap").as_bool()) print_warning(events_program, gap_warning);
-    for (const auto& record : page->at("events").as_array()) {
-      print_stored_event(serialize_json(record), options);
+  grid_events events{registry, options.since_time, [](std::string_view text) { print_warning(events_program, text); }};
+  if (const auto listed = registry.names_replica() ? result<void>{} : events.include_all_replicas(); !listed) {
+    return fail_events_command(listed.error().message, /*exit_code=*/1);
+  }
+  while (true) {
+    const auto record = events.next();
+    if (!record) return fail_events_command(record.error().message, /*exit_code=*/1);
+    if (*record) {
+      print_stored_event(serialize_json(**record), options);
+    } else if (!options.follows || !operate::pause_while_read(follow_interval)) {
+      return 0;
     }
-    cursor = operate::field(*page, "cursor");
-    if (page->at("at_end").as_bool() && !(options.follows && operate::pause_while_read(follow_interval))) return 0;
   }
 }
 
@@ -78,7 +76,7 @@ int print_events(const config::events_command_line& options) {
   while (true) {
     const auto json_line = files.next_line();
     if (!json_line) return fail_events_command(json_line.error().message, /*exit_code=*/1);
-    if (files.take_missed_files() != 0) print_warning(events_program, gap_warning);
+    if (files.take_missed_files() != 0) print_warning(events_program, event_gap_warning);
     if (const auto& text = *json_line) {
       print_stored_event(*text, options);
     } else if (!options.follows || !operate::pause_while_read(follow_interval)) {

@@ -10,13 +10,15 @@ namespace muster::apps::operate {
 
 namespace {
 
-/// An agent does not choose the replica that answers. A master promotes any replica.
+/// An agent does not choose the replica that answers. But it can pass a promotion on: to the master, and from 0.7.0 on
+/// also to a slave without one.
 bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose use) {
   if (!grid.agent) return false;
   const auto replica = config::value_of(grid.properties, "IceGridAdmin.Replica");
   const auto& peer = grid.agent->peer();
-  return replica.empty() || replica == peer.replica ||
-         (use == ice::admin_client::purpose::for_promoting && !peer.master.empty());
+  if (replica.empty() || replica == peer.replica) return true;
+  const bool cannot_use_ice = grid.agent->has_only_root_token() || !grid.for_ice();
+  return use == ice::admin_client::purpose::for_promoting && (!peer.master.empty() || cannot_use_ice);
 }
 
 /// A command sends only routes and parameters that its own release knows.
@@ -50,11 +52,13 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
   return body;
 }
 
-api_client::api_client(const pairs& properties, ice::admin_client::purpose use) : login_{properties, use} {
-  if (const auto& grid = login_.address(); grid && is_answered_at_agent(*grid, use)) {
+api_client::api_client(const pairs& properties, ice::admin_client::purpose use, agent_client::need needs)
+    : login_{properties, use, needs} {
+  const auto& grid = login_.address();
+  names_replica_ = grid && !config::value_of(grid->properties, "IceGridAdmin.Replica").empty();
+  if (grid && is_answered_at_agent(*grid, use)) {
     agent_ = &*grid->agent;
-    can_pass_to_master_ = agent_->peer().takes_changes && !agent_->peer().master.empty() &&
-                          config::value_of(grid->properties, "IceGridAdmin.Replica").empty();
+    can_pass_to_master_ = agent_->peer().takes_changes && !agent_->peer().master.empty() && !names_replica_;
   } else {
     session_ = &login_.client();
   }

@@ -20,8 +20,8 @@ using pairs = config::operate_command_line::pairs;
 class api_client {
  public:
   /// Logs in. If that fails, each call returns the error.
-  explicit api_client(const pairs& properties,
-                      ice::admin_client::purpose use = ice::admin_client::purpose::for_reading);
+  explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading,
+                      agent_client::need needs = agent_client::need::replica);
 
   /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` if the replica has
   /// refused; any other means that the session is of no further use.
@@ -29,9 +29,12 @@ class api_client {
                                          const pairs& parameters = {}, std::string body = {}) const;
   /// Whether an agent takes the calls, no replica is named, and a master answers those with `at=master`.
   [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
+  /// Whether the user has chosen the replica that answers.
+  [[nodiscard]] bool names_replica() const { return names_replica_; }
 
  private:
   registry_login login_;
+  bool names_replica_{false};
   bool can_pass_to_master_{false};
   const agent_client* agent_{};
   const result<ice::admin_client>* session_{};  ///< null if there is `agent_`

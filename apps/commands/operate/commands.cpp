@@ -111,6 +111,9 @@ result<int> list_items(const command_line& line, const api_client& registry) {
   const auto route = line.noun == "token" ? "tokens" : line.noun;
   const auto items = registry.call("GET", {route}, line.selection);
   if (!items) return fail(items.error());
+  if (const auto current = check_not_stale(items->as_array()); !current) {
+    print_warning(line.program, current.error().message);
+  }
   if (line.writes_names) {
     for (const auto& item : items->as_array()) {
       fmt::print("{}\n", printable(field(item, line.noun == "servers" ? "id" : "name")));
@@ -144,7 +147,7 @@ result<int> promote_replica(const command_line& line) {
   auto properties = line.properties;
   properties.emplace_back("IceGridAdmin.Replica", line.name);
   const auto promote = [&] {
-    const api_client registry{properties, ice::admin_client::purpose::for_promoting};
+    const api_client registry{properties, ice::admin_client::purpose::for_promoting, agent_client::need::only_agent};
     return registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
   };
   auto replicas = promote();

@@ -14,6 +14,8 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> rejoin_replica(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> command_takeover(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> forget_member(const command_line& line, const api_client& registry);
+/// Defined in bootstrap.cpp.
+[[nodiscard]] result<int> bootstrap_grid(const command_line& line);
 /// Defined in revoke.cpp.
 [[nodiscard]] result<int> revoke_machine(const command_line& line);
 /// Works on the folder of a stopped node, and calls no replica.
@@ -23,6 +25,7 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> restart_servers(const command_line& line, const api_client& registry,
                                           const json::array& selected);
 /// Defined in services.cpp.
+[[nodiscard]] result<void> check_not_stale(const json::array& services);
 [[nodiscard]] result<int> command_service(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> watch_services(const command_line& line);
 [[nodiscard]] result<int> show_cluster(const command_line& line, const api_client& registry);

@@ -39,6 +39,11 @@ struct operate_row {
 constexpr auto operate_rows = std::to_array<operate_row>({
     {"status", "", "Show the grid's problems, replicas, nodes and servers.", "--watch",
      "It shows the problems first, and then any rollout."},
+    {"bootstrap", "", "Create a new grid from server agents that are all empty.", "--json",
+     "Run it once, on the machine of any server agent, as root or as the agent's user. That server becomes the master, "
+     "and writes the first token to `admin-token` in its data directory. The command is refused if any server has "
+     "data. If all servers have lost their data, restore a backup instead, because a new grid stops the programs of "
+     "the former one."},
     {"logs", "", "Show the output of all copies of a program.", "web -f",
      "With --follow it also shows the copies that start later.", "log"},
     {"servers", "list", "List servers with their state, uptime, restarts and last failure.", "--node node1"},
@@ -75,7 +80,7 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"replicas", "resume", "Let slaves take over again.", "--json"},
     {"replicas", "forget", "Make the master forget a slave that is retired for good.", "Slave2"},
     {"backup", "save", "Fetch the master's data, and verify it.", "/backup/2026-01-31",
-     "`muster db restore` reads the result too."},
+     "`muster db restore` reads the result too. A backup holds the --env values of all stored versions."},
     {"backup", "restore", "Change the running grid to what a backup has.", "/backup/2026-01-31 --dry-run",
      "It restores applications, well-known objects and external nodes. Tokens, revocations and what programs have "
      "registered stay. If it is interrupted, repeat it."},
@@ -258,6 +263,9 @@ void declare_operate_verb(verb_parser& parser, const operate_row& row, operate_c
     parser.manual.exit_status =
         "0 no problem; 1 failed (standard error says why); 2 wrong usage; 3 the grid has a problem.";
     parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
+  }
+  if (row.noun == "bootstrap") {
+    add_switch(parser, line.parameters, "--force", "Go ahead even if a server of --join does not answer.");
   }
   if (row.noun == "logs") {
     parser.add_operand("NAME", line.name, "An application, a deployed service, a replica group or a server.")

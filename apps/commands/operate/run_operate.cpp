@@ -8,11 +8,14 @@ namespace {
 
 result<int> run_operate_verb(const operate::command_line& line) {
   if (line.noun == "status") return operate::show_status(line);
+  if (line.noun == "bootstrap") return operate::bootstrap_grid(line);
   if (line.verb == "promote") return operate::promote_replica(line);
   if (line.verb == "watch") return operate::watch_services(line);
   if (line.verb == "leave") return operate::leave_grid(line);
   if (line.verb == "revoke") return operate::revoke_machine(line);
-  const operate::api_client registry{line.properties};
+  const auto needs =
+      line.noun == "services" || line.verb == "rejoin" ? agent_client::need::only_agent : agent_client::need::replica;
+  const operate::api_client registry{line.properties, ice::admin_client::purpose::for_reading, needs};
   if (line.noun == "logs") return operate::show_logs_by_name(line, registry);
   if (line.verb == "save") return backup::save(line, registry);
   if (line.verb == "restore") return backup::restore(line, registry);

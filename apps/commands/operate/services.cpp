@@ -17,7 +17,8 @@ namespace {
 result<json::array> watched_items(const command_line& line, const api_client& registry) {
   const auto answer =
       line.name.empty() ? registry.call("GET", {"services"}) : registry.call("GET", {"services", line.name});
-  if (answer) return (line.name.empty() ? *answer : answer->at("instances")).as_array();
+  if (answer && !line.name.empty()) return answer->at("instances").as_array();
+  if (answer) return check_not_stale(answer->as_array()).map([&] { return answer->as_array(); });
   if (answer.error().message.starts_with("there is no service")) return json::array{};
   return fail(answer.error());
 }
@@ -50,6 +51,12 @@ void print_differences(const json::array& before, const json::array& after) {
 }
 
 }  // namespace
+
+result<void> check_not_stale(const json::array& services) {
+  if (services.empty() || field(services.front(), "stale") != "true") return {};
+  return fail(errc::unavailable,
+              "this agent reaches no replica that is up to date, so its list of services may be stale");
+}
 
 result<int> command_service(const command_line& line, const api_client& registry) {
   const auto answer = [&] {

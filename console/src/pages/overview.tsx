@@ -10,7 +10,7 @@ import { byName, capitalised, count } from "../parts/text";
 import { Tiles } from "../parts/tiles";
 import { RestartCards, RolloutCard } from "./applications";
 import { NoNodes } from "./nodes";
-import { lagOf, useReplicas } from "./replicas";
+import { summaryOf, useReplicas } from "./replicas";
 
 const nodesMax = 24;
 
@@ -108,9 +108,7 @@ export function Overview(): ReactElement {
                   <a href={href("replicas")}>{replica.name}</a>
                   <State state={replica.state} />
                 </h3>
-                <p className="muted">
-                  {replica.role} · {replica.role === "master" ? `term ${replica.term ?? "unknown"}` : lagOf(replica)}
-                </p>
+                <p className="muted">{summaryOf(replica)}</p>
               </div>
             ))}
           </div>

@@ -22,8 +22,13 @@ export function useReplicas(): Replica[] {
     .sort((a, b) => byName(a.role, b.role) || byName(a.name, b.name));
 }
 
-export const lagOf = ({ lag }: Replica): string =>
+const lagOf = ({ lag }: Replica): string =>
   lag === null ? "lag unknown" : lag === 0 ? "up to date" : `${count(lag, "change")} behind`;
+
+export function summaryOf(replica: Replica): string {
+  if (replica.role === "unknown") return "does not answer";
+  return replica.role === "master" ? `master · term ${replica.term ?? "unknown"}` : `slave · ${lagOf(replica)}`;
+}
 
 function takeoverOf(replica: Replica, hasMaster: boolean): string {
   if (replica.role === "master") return "";
@@ -100,7 +105,7 @@ export function Replicas(): ReactElement {
     { title: "Version", width: "6rem", value: ({ version }) => version },
   ];
   const actions = replicas
-    .filter(({ state }) => state === "missing")
+    .filter(({ state }) => hasMaster && state === "missing")
     .map(({ name }) => (
       <Action
         key={name}

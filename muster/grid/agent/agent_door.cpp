@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <utility>
+#include "muster/grid/front_end/api/routes.hpp"
 #include "muster/grid/front_end/exchanges.hpp"
 
 namespace muster::agent_runtime {
@@ -11,9 +12,11 @@ namespace {
 constexpr duration replica_start_time_max = std::chrono::seconds{16};
 constexpr duration replica_poll_interval = std::chrono::milliseconds{50};
 
-bool is_for_metrics(const os::http_request& request) {
-  return request.method == "GET" && request.target.substr(0, request.target.find('?')) == "/metrics";
+bool reads(const os::http_request& request, std::string_view path) {
+  return request.method == "GET" && request.target.substr(0, request.target.find('?')) == path;
 }
+
+bool is_for_metrics(const os::http_request& request) { return reads(request, "/metrics"); }
 
 /// Gives a replica's answer to the client as it is.
 agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& exchange) {
@@ -80,12 +83,19 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
   const bool is_own = wanted && (std::holds_alternative<catalog::register_instance>((*wanted)->edits.front()) ||
                                  agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
   if (is_own) return edit(exchange, sender, **wanted);
-  const bool has_replica = collocated_.take && !collocated_.has_lost_database();
-  has_replica ? give_to_replica(exchange, sender) : pass_on(exchange, sender);
+  is_for_own_replica(request, sender) ? give_to_replica(exchange, sender) : pass_on(exchange, sender);
+}
+
+bool agent_door::is_for_own_replica(const os::http_request& request, const api::credentials& sender) const {
+  if (!collocated_.take) return false;
+  if (!collocated_.is_empty() || collocated_.is_from_root(request, sender)) return true;
+  // An empty replica can only say why it does not serve.
+  return !collocated_.has_lost_database() && !agent_.current()->has_source && !reads(request, "/api/v1/services");
 }
 
 void agent_door::give_to_replica(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
-  const bool may_wait = agent_.has_resumed() && strand_.now() < opened_at_ + replica_start_time_max;
+  const bool may_wait =
+      agent_.has_resumed() && !collocated_.is_empty() && strand_.now() < opened_at_ + replica_start_time_max;
   if (!may_wait || collocated_.knows_services()) return collocated_.take(exchange, sender);
   strand_.post([this, exchange, sender] {
     strand_.at(strand_.now() + replica_poll_interval, [this, exchange, sender] { give_to_replica(exchange, sender); });
@@ -104,13 +114,37 @@ void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const 
 void agent_door::pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto send = [this, exchange, sender](std::string body) {
     const auto& request = exchange->request();
-    backend_.pass_on(sender, {request.method, request.target, std::move(body)}, relay_to(exchange));
+    backend_.pass_on(sender, {request.method, request.target, std::move(body)}, sink_for(exchange, sender));
   };
   // A stranger must neither take up the way to the replica, nor memory with a body.
   const bool is_read = exchange->request().method == "GET";
   const auto user = backend_.judge(sender, is_read ? api::right::read : api::right::register_services);
-  if (!user) return front_end::json_responder_of(exchange)(user.error());
+  if (!user) {
+    return front_end::json_responder_of(exchange)(api::with_token_file(user.error(), collocated_.token_file, sender));
+  }
   is_read ? send(/*body=*/{}) : exchange->read_body(send);
+}
+
+agent_driver::call_sink agent_door::sink_for(const std::shared_ptr<os::http_exchange>& exchange,
+                                             const api::credentials& sender) const {
+  if (collocated_.take && reads(exchange->request(), "/api/v1/caller")) {
+    return [exchange, sender, file = collocated_.token_file](const result<agents::http_answer>& answer) {
+      const auto relayed = answer ? api::response{answer->status, answer->body} : api::to_response(answer.error());
+      front_end::json_responder_of(exchange)(api::with_token_file(relayed, file, sender));
+      return false;
+    };
+  }
+  if (!reads(exchange->request(), "/api/v1/services")) return relay_to(exchange);
+  return [&agent = agent_, exchange](result<agents::http_answer> answer) {
+    const auto known = agent.current();
+    const auto& view = known->picture.services;
+    // An agent that has never heard of any service must not say that there are none.
+    const bool knows_nothing = !known->facts && view.by_name.empty();
+    const bool needs_own_list = !answer || (answer->status == 200 && known->is_outdated);
+    if (knows_nothing || !needs_own_list) return relay_to(exchange)(std::move(answer));
+    front_end::json_responder_of(exchange)(api::list_stale_services(view, exchange->request().target));
+    return false;
+  };
 }
 
 }  // namespace muster::agent_runtime

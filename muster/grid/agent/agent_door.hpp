@@ -20,6 +20,9 @@ class agent_door {
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
     std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
     std::function<bool()> knows_services{};     ///< after a reload, requests wait some seconds until it is true
+    std::function<bool()> is_empty{};           ///< while it is true, the agent prefers another replica
+    std::function<bool(const os::http_request&, const api::credentials&)> is_from_root{};
+    std::string token_file{};  ///< see `api::with_token_file`
   };
 
   agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
@@ -39,10 +42,14 @@ class agent_door {
 
  private:
   void take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  [[nodiscard]] bool is_for_own_replica(const os::http_request& request, const api::credentials& sender) const;
   void give_to_replica(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
             const api::instance_request& wanted);
   void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  /// Relays a replica's answer, and adds what only this agent can say.
+  [[nodiscard]] agent_driver::call_sink sink_for(const std::shared_ptr<os::http_exchange>& exchange,
+                                                 const api::credentials& sender) const;
 
   agent_driver& agent_;
   const replica_door collocated_;

@@ -60,6 +60,7 @@ void first_token::attempt() {
     const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
     return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
   }
+  if (state->past.awaits_role) return attempt_in(first_token_retry_delay);  // an operator may promote it
   const auto& file = replica_.first_token_file;
   if (name_.empty() && !state->view.state.tokens().empty()) {
     if (!needs_first_token(*state, file)) return;

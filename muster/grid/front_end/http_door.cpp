@@ -89,10 +89,16 @@ void http_door::take_from_tunnel(registry::agent_call call) {
   take_screened(exchange, sender);
 }
 
+bool http_door::is_from_root(const os::http_request& request, const api::credentials& sender) const {
+  return api::needs_of({request.method, request.target}).admits_root && root_token_.is_shown_by(sender);
+}
+
 void http_door::take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto done = responder_of(exchange);
-  if (!replica_.service.current()->is_serving) {
-    return done(api::to_response({errc::unavailable, "this replica does not serve yet; /health says why"}));
+  if (const auto state = replica_.service.current(); !state->is_serving && !is_from_root(exchange->request(), sender)) {
+    const auto cause = state->trouble.empty() ? "; /health says why" : ": " + state->trouble;
+    const auto refusal = api::to_response({errc::unavailable, "this replica does not serve yet" + cause});
+    return done(with_token_file(refusal, replica_, sender));
   }
   if (is_for_consul(exchange->request().target)) {
     return post([this, exchange, sender] { consul_.take(exchange, sender); }, done);
@@ -134,9 +140,11 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   const api::request asked{request.method, request.target, std::move(body)};
   const auto state = replica_.service.current();
   const auto needs = api::needs_of(asked, replica_.settings.replica_name);
-  const bool is_for_master = needs.kind == api::route_kind::change ||
-                             (needs.kind == api::route_kind::promotion && !state->master_name.empty());
-  if (is_for_master && state->role == replication::role::slave) {
+  const bool is_promotion = needs.kind == api::route_kind::promotion;
+  const auto successor = is_promotion ? api::replica_named_by(asked) : "";
+  const bool is_for_master = needs.kind == api::route_kind::change || (is_promotion && !state->master_name.empty());
+  const bool is_for_successor = !successor.empty() && successor != replica_.settings.replica_name;
+  if ((is_for_master || is_for_successor) && state->role == replication::role::slave) {
     const auto understood = state->check_master_runs(sender.is_root ? "0.6" : needs.since);
     if (!understood) return responder_of(exchange)(api::to_response(understood.error()));
     return to_master_(sender, asked, responder_of(exchange));
@@ -158,9 +166,10 @@ void http_door::take_forwarded(const api::credentials& sender, const api::reques
     if (replica_.settings.requires_roles) {
       return post([=] { answer(api::principal{"root@" + sender.replica, api::right::admin}); }, done);
     }
-    return done(
-        api::to_response({errc::permission_denied,
-                          "without --tls this needs a token in MUSTER_TOKEN, or root on the master's machine"}));
+    return done(api::to_response(
+        {errc::permission_denied,
+         fmt::format("without --tls this needs a token in MUSTER_TOKEN, or root on the machine of '{}'",
+                     replica_.settings.replica_name)}));
   }
   const auto needed = is_edit ? api::right::register_services : api::needs_of(asked).right;
   post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);

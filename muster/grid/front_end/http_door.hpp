@@ -39,7 +39,10 @@ class http_door {
   /// Takes a request that has passed `api::screen` at an agent: the one in this process, or another.
   void take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void take_from_tunnel(registry::agent_call call);
-  /// On a master: takes a request that a slave has passed on.
+  /// Whether the request shows this replica's `root_token`. It is then taken even before the replica serves.
+  [[nodiscard]] bool is_from_root(const os::http_request& request, const api::credentials& sender) const;
+  [[nodiscard]] const std::string& first_token_file() const noexcept { return replica_.first_token_file; }
+  /// Takes a request that another replica has passed on.
   void take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done);
   /// Makes the waiting queries look at the services.
   void wake();

@@ -297,11 +297,15 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
   }
   if (peer.is_named) {
     const auto& facts = shared_.settings.facts;
+    // A new grid has one change, its first token. It must not replace a grid that has more.
+    const bool is_own_grid_empty = grid_.history().serial <= 1 && message.status.log_position.serial > 1;
+    const auto& emptied = is_own_grid_empty ? keepers.front() : message.replica;
+    const auto& source = is_own_grid_empty ? message.replica : keepers.front();
     const auto text = fmt::format(
         "node '{0}' stays with database {1} of replica '{2}', but its locator also leads to '{3}' with database {4}; "
-        "if '{3}' has lost its data, start it once with --initdb-from-replica {5} and a locator or --join that "
-        "names '{5}'; to move the node instead, stop it and run `muster nodes leave {6}` on its machine",
-        facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, keepers.front(),
+        "if '{5}' has lost its data, start it once with --initdb-from-replica {6} and a locator or --join that "
+        "names '{6}'; to move the node instead, stop it and run `muster nodes leave {7}` on its machine",
+        facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, emptied, source,
         facts.data_directory);
     complain_about(peer, text);
   }

@@ -24,6 +24,8 @@ struct database_past {
   std::uint64_t last_forced_term{0};
   bool is_lost{false};           ///< see `replication::durable_meta::lost`
   bool is_just_restored{false};  ///< see `replica::is_just_restored`
+  bool awaits_role{false};       ///< it was restored, and has since been neither a master's nor caught up with one
+  bool awaits_founding{false};   ///< see `replica::awaits_founding`
 };
 
 /// The replicas that serve clients now. This replica is listed even if it does not serve yet. The master comes first if

@@ -56,6 +56,11 @@ void publisher::start(observer on_published) {
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
   }
+  // But only a master announces slaves, and the list has the latest announcement last.
+  for (const auto& known : known_replicas) {
+    const bool was_master = !decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{}).slaves.empty();
+    if (was_master && driver_.replica().meta().last_role == replication::role::slave) last_master_name_ = known.name;
+  }
   republish();
 }
 
@@ -91,8 +96,10 @@ void publisher::republish() {
     }
   }
   state->serial = replica.history().last;
-  state->past.is_lost = replica.has_lost_database();
+  state->past.is_lost = replica.meta().lost.has_value();
   state->past.is_just_restored = replica.is_just_restored();
+  state->past.awaits_role = replica.has_database() && !replica.meta().last_role;
+  state->past.awaits_founding = replica.awaits_founding();
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
   // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
@@ -238,6 +245,25 @@ std::vector<problems::replica_view> publisher::replica_views() const {
   return views;
 }
 
+std::vector<problems::replica_view> publisher::all_replicas() const {
+  auto views = replica_views();
+  const auto state = current();
+  if (state->accepts_changes) return views;
+  // A master's list is the better one, because this slave may have been away when an operator retired a replica.
+  const auto* master = replicas_->find(state->master_name);
+  if (master == nullptr || master->slaves.empty()) add_inactive_replicas(views);
+  const auto slaves =
+      master != nullptr ? master->slaves : endpoints_of_last_master().value_or(replica_endpoints{}).slaves;
+  for (const auto& [name, refusal] : slaves) {
+    const bool is_known =
+        refusal.empty() || std::ranges::count(known_replicas_, name, &replication::replica_info::name) != 0;
+    if (is_known && std::ranges::count(views, name, &problems::replica_view::name) == 0) {
+      views.push_back({name, problems::replica_presence::missing});
+    }
+  }
+  return views;
+}
+
 void publisher::add_inactive_replicas(std::vector<problems::replica_view>& views) const {
   using enum problems::replica_presence;
   for (const auto& known : driver_.replica().known_replicas()) {
@@ -256,6 +282,10 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
     const auto found = std::ranges::find(views, name, &problems::replica_view::name);
     return found != views.end() ? *found : views.emplace_back(problems::replica_view{name, if_unknown});
   };
+  if (replicas_->find(last_master_name_) == nullptr) views.front().last_master = last_master_name_;
+  if (current()->accepts_changes && current()->term.is_begun_by_copy() && replicas_->replicas.size() == 1) {
+    for (auto& view : views) view.may_ignore_copy = true;
+  }
   // Both sides of a dispute know of it. A slave with a master shows the master's side, so that all say the same.
   const auto* master = replicas_->find(current()->master_name);
   if (master != nullptr) {

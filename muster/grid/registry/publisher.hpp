@@ -63,6 +63,8 @@ class publisher {
   [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
   /// The active replicas and this one. A master adds the other slaves that it remembers.
   [[nodiscard]] std::vector<problems::replica_view> replica_views() const;
+  /// `replica_views`, and on a slave also the missing replicas.
+  [[nodiscard]] std::vector<problems::replica_view> all_replicas() const;
   /// Adds the replicas that this one remembers, unless `views` has them.
   void add_inactive_replicas(std::vector<problems::replica_view>& views) const;
   /// Fails with `incompatible` unless all other replicas run at least the release `needed`, such as "0.3".

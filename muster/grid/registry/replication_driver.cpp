@@ -138,6 +138,10 @@ void replication_driver::promote(const std::string& successor, bool force, chang
                              strand_.now());
 }
 
+void replication_driver::bootstrap(bool force, change_done done) {
+  replica_->handle_bootstrap(add_waiter({.done = std::move(done), .is_proposal = false}), force, strand_.now());
+}
+
 void replication_driver::rejoin(const std::string& name, change_done done) {
   replica_->handle_rejoin(add_waiter({.done = std::move(done), .is_proposal = false}), name, strand_.now());
 }

@@ -66,6 +66,7 @@ class replication_driver {
   void barrier(change_done done);
   /// See `replica::handle_promotion`.
   void promote(const std::string& successor, bool force, change_done done);
+  void bootstrap(bool force, change_done done);
   void rejoin(const std::string& name, change_done done);
   void pause_takeover(bool pauses, change_done done);
   void handle_message(replication::peer_id from, replication::message message);

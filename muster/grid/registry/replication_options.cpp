@@ -10,6 +10,9 @@ replication::options to_replication_options(const config::registry_settings& set
   options.role = settings.is_master() ? replication::role::master : replication::role::slave;
   options.master_name = config::master_replica_name;
   options.keeps_role = !settings.first_role.empty();
+  // The command needs the `root-token`, which only a server agent has.
+  options.can_bootstrap =
+      settings.first_role == "slave" && settings.services.accepts_agents && !settings.access.first_token_file.empty();
   options.force = settings.start.force;
   options.initdb_from_replica = settings.start.initialise_from_replica;
   options.read_only = settings.start.read_only;

@@ -129,6 +129,10 @@ result<void> role_keeper::check_against_old_nodes() const {
   return {};
 }
 
+void role_keeper::bootstrap(bool force, change_done answer) {
+  ports_.strand.post([this, force, answer = std::move(answer)] { ports_.driver.bootstrap(force, after_turn(answer)); });
+}
+
 void role_keeper::rejoin(const std::string& name, change_done answer) {
   ports_.strand.post([this, name, answer = std::move(answer)] { ports_.driver.rejoin(name, after_turn(answer)); });
 }

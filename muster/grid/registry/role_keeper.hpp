@@ -35,6 +35,8 @@ class role_keeper {
   /// See `replica::handle_promotion`. Also fails during a rollout, while a replica is too old, and without `force` if a
   /// node has seen changes that this replica lacks.
   void promote(const std::string& name, bool force, change_done answer);
+  /// See `replica::handle_bootstrap`.
+  void bootstrap(bool force, change_done answer);
   /// See `replica::handle_rejoin`.
   void rejoin(const std::string& name, change_done answer);
   /// See `replica::handle_takeover_pause`.

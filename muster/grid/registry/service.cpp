@@ -226,6 +226,7 @@ void service::follow_role(instant now) {
   if (awaits_founding_ != replica.awaits_founding()) {
     awaits_founding_ = !awaits_founding_;
     listener_.on_awaits_founding(awaits_founding_);
+    publisher_.republish();
   }
   const bool refuses_changes =
       replica.current_phase() == replication::phase::serving &&
@@ -416,7 +417,7 @@ void service::list_replicas(
     if (!state->term.is_none()) status.history.terms.begin(state->term, replication::serial{1});
     return done({{.name = name_, .condition = state->replicas->find(name_)->condition}}, status);
   }
-  strand_.post([this, done = std::move(done)] { done(publisher_.replica_views(), driver_.replica().status()); });
+  strand_.post([this, done = std::move(done)] { done(publisher_.all_replicas(), driver_.replica().status()); });
 }
 
 void service::retire_agent(const std::string& name, std::function<void(const result<void>&)> done) {
@@ -460,8 +461,9 @@ void service::handle_discovery_complete(std::uint64_t round) {
   strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
 }
 
-void service::handle_locator_answer(std::string locator) {
-  strand_.post([this, locator = std::move(locator)] { driver_.replica().handle_locator_answer(locator); });
+void service::handle_locator_answer(std::string locator, std::uint64_t round) {
+  strand_.post(
+      [this, round, locator = std::move(locator)] { driver_.replica().handle_locator_answer(locator, round); });
 }
 
 void service::forget_replica(replication::replica_info replica) {

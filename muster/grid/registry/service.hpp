@@ -153,7 +153,7 @@ class service {
   /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.
   void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
-  /// Passes `publisher::replica_views` and the status of the same moment to `done`. A stalled replica lists only
+  /// Passes `publisher::all_replicas` and the status of the same moment to `done`. A stalled replica lists only
   /// itself.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
   /// See `publisher::show_stall`.
@@ -172,7 +172,7 @@ class service {
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
   /// See `replica::handle_locator_answer`.
-  void handle_locator_answer(std::string locator);
+  void handle_locator_answer(std::string locator, std::uint64_t round = 0);
   /// A replica of another database has answered at the address of this known replica.
   void forget_replica(replication::replica_info replica);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.

@@ -40,7 +40,7 @@ struct options {
   std::size_t active_slaves_min{0};
   /// An arbiter decides who is master. The replica then starts as a slave, whatever its `role`.
   bool has_arbiter{false};
-  /// With an arbiter: an empty replica founds a grid only after an answer from each of these addresses.
+  /// An empty replica creates a grid only after an answer from each of these addresses.
   std::vector<std::string> locators{};
   /// With an arbiter: follows the advice to delete the record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};
@@ -49,6 +49,8 @@ struct options {
   /// Whether encoded endpoints tell of a release that lacks the message `rejoin`. It may be unset.
   std::function<bool(byte_view endpoints)> cannot_rejoin{};
   version_range versions{supported_versions};
+  /// Without an arbiter: while this replica is empty, it waits for a master or for `replica::handle_bootstrap`.
+  bool can_bootstrap{false};
 
   // Time limits and intervals.
 

@@ -17,6 +17,7 @@
 #include "muster/grid/replication/shared_state.hpp"
 #include "muster/grid/replication/slave/follower.hpp"
 #include "muster/grid/replication/slave/referral.hpp"
+#include "muster/grid/replication/startup/bootstrap.hpp"
 #include "muster/grid/replication/startup/starter.hpp"
 
 namespace muster::replication {
@@ -95,6 +96,10 @@ class replica::state {
     proceed(now);
   }
 
+  void handle_bootstrap(ticket id, bool force, instant now) {
+    handle_command(id, now, [&](succession&) { bootstrap_.handle_request(id, force, now); });
+  }
+
   void handle_rejoin(ticket id, const std::string& name, instant now) {
     handle_command(id, now, [&](succession&) {
       name == shared_.options.name ? rejoining_.handle_request(id, now) : orders_.handle_request(id, name, now);
@@ -169,13 +174,15 @@ class replica::state {
   void handle_discovery_complete(std::uint64_t round, instant now) {
     detect_pause(now);
     starter_.handle_discovery_complete(round);
+    bootstrap_.handle_discovery_complete(round);
     if (leader_) leader_->handle_discovery_complete(round);
     if (copier_) copier_->handle_discovery_complete(round);
     if (follower_) follower_->handle_discovery_complete(round, now);
     tick(now);
   }
 
-  void handle_locator_answer(const std::string& locator) {
+  void handle_locator_answer(const std::string& locator, std::uint64_t round) {
+    bootstrap_.handle_locator_answer(locator, round, last_input_time_);
     if (arbitration_) arbitration_->handle_locator_answer(locator, last_input_time_);
   }
 
@@ -230,7 +237,8 @@ class replica::state {
   [[nodiscard]] instant next_deadline() const {
     if (is_halted()) return instant_never;
     instant out = std::min({starter_.next_deadline(), shipper_.next_deadline(), succession_.next_deadline(),
-                            rejoining_.next_deadline(), orders_.next_deadline(), shared_.storage_trouble_end()});
+                            rejoining_.next_deadline(), orders_.next_deadline(), bootstrap_.next_deadline(),
+                            shared_.storage_trouble_end()});
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
@@ -284,7 +292,8 @@ class replica::state {
 
   [[nodiscard]] const std::string& trouble() const noexcept {
     if (shared_.journal.meta().lost && shared_.trouble.empty()) return loss_;
-    for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt, &shared_.later_term}) {
+    for (const auto* text :
+         {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt, &shared_.later_term, &shared_.bootstrap_advice}) {
       if (!text->empty()) return *text;
     }
     return shared_.arbiter_trouble;
@@ -340,6 +349,7 @@ class replica::state {
 
   void dispatch(peer_id from, const description& received, instant now) {
     starter_.handle_description(from, received, now);
+    bootstrap_.handle_description(from, received, now);
     rejoining_.handle_description(from, received.from);
     if (leader_) leader_->handle_description(from, received, now);
     if (copier_) copier_->handle_description(from, received, now);
@@ -406,7 +416,8 @@ class replica::state {
   /// Lets the leader or follower react to what a replica says about itself, e.g. that it is master in a higher term.
   void observe(const self_description& other, instant now) {
     if (other.incarnation == shared_.incarnation) return;  // the message came from this process itself
-    if (arbitration_ && !is_stray_copy(other, shared_.describe_self())) arbitration_->observe(other.history, now);
+    if (arbitration_ && !is_stray_copy(other, shared_.describe_self())) arbitration_->observe(other, now);
+    bootstrap_.observe(other, now);
     if (leader_) leader_->observe(other, now);
     if (follower_) follower_->observe(other, now);
     disputes_.observe(other, now);
@@ -434,6 +445,7 @@ class replica::state {
     }
     if (leader_) advance_leader(now);
     succession_.proceed(now);
+    bootstrap_.proceed(now);
     starter_.begin_steps();
     if (starter_.take_done()) {
       if (shared_.role() == role::master) {
@@ -462,6 +474,7 @@ class replica::state {
 
   void halt(refusal reason, const error& cause, instant now) {
     succession_.interrupt();
+    bootstrap_.interrupt();
     rejoining_.interrupt();
     orders_.interrupt();
     if (leader_) {
@@ -489,6 +502,7 @@ class replica::state {
   std::optional<follower> follower_;  ///< a promotion only stops it, because its numbers of attempts must keep rising
   std::optional<arbitration> arbitration_;
   succession succession_{{shared_, shipper_, starter_, leader_, follower_, arbitration_}};
+  bootstrap bootstrap_{shared_, starter_, follower_};
   homecoming homecoming_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
   rejoining rejoining_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
   rejoin_orders orders_{shared_};
@@ -536,6 +550,7 @@ void replica::handle_takeover_pause(ticket id, bool pauses, instant now) {
   state_->handle_command(id, now, [&](succession& roles) { roles.handle_pause(id, pauses, now); });
 }
 
+void replica::handle_bootstrap(ticket id, bool force, instant now) { state_->handle_bootstrap(id, force, now); }
 void replica::handle_rejoin(ticket id, const std::string& name, instant now) { state_->handle_rejoin(id, name, now); }
 void replica::handle_arbiter_answer(const result<arbiter::record>& answer, instant now) {
   state_->handle_arbiter_answer(answer, now);
@@ -553,7 +568,9 @@ void replica::handle_tail_saved(const result<std::string>& outcome, instant now)
 void replica::handle_discovery_complete(std::uint64_t round, instant now) {
   state_->handle_discovery_complete(round, now);
 }
-void replica::handle_locator_answer(const std::string& locator) { state_->handle_locator_answer(locator); }
+void replica::handle_locator_answer(const std::string& locator, std::uint64_t round) {
+  state_->handle_locator_answer(locator, round);
+}
 void replica::forget_replica(const replica_info& known, instant now) { state_->forget_replica(known, now); }
 void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
 void replica::handle_listening(instant now) { state_->handle_listening(now); }
@@ -596,7 +613,9 @@ const std::optional<self_description>& replica::better_replica() const noexcept 
   return state_->for_clients().target();
 }
 bool replica::is_cut_off() const noexcept { return state_->dealings() && state_->dealings()->is_cut_off(); }
-bool replica::awaits_founding() const noexcept { return state_->dealings() && state_->dealings()->awaits_founding(); }
+bool replica::awaits_founding() const noexcept {
+  return state_->dealings() ? state_->dealings()->awaits_founding() : !state_->shared().bootstrap_advice.empty();
+}
 instant replica::last_contact() const noexcept {
   return state_->as_slave() ? state_->as_slave()->last_contact() : instant::min();
 }
@@ -621,7 +640,6 @@ bool replica::is_just_restored() const {
   return state_->shared().has_started_restored ||
          (current.is_begun_by_copy() && history().terms.term_of(history().last) != current);
 }
-bool replica::has_lost_database() const noexcept { return state_->shared().journal.meta().lost.has_value(); }
 bool replica::has_storage_trouble() const noexcept { return !state_->shared().storage_trouble.empty(); }
 status replica::status() const { return state_->status(); }
 const std::string& replica::trouble() const noexcept { return state_->trouble(); }

@@ -76,6 +76,9 @@ class replica {
   /// Makes `successor` the master, and completes once it serves. A master hands over to that active slave. A slave
   /// without a master promotes only itself, after the checks of a start; for `force`, see `options::force`.
   void handle_promotion(ticket id, const std::string& successor, bool force, instant now);
+  /// Makes this empty replica the master of a new grid. Fails with `conflict` if any replica has data or is doing the
+  /// same, and without `force` also if one of `options::locators` does not answer.
+  void handle_bootstrap(ticket id, bool force, instant now);
   /// Pauses or resumes takeover, and completes once the arbiter has recorded that.
   void handle_takeover_pause(ticket id, bool pauses, instant now);
   /// Makes a replica save its data and copy the master's, and completes once it follows. Only a master can name another
@@ -96,8 +99,8 @@ class replica {
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
-  /// The replica at this one of `options::locators` is this one, or its description has been passed in.
-  void handle_locator_answer(const std::string& locator);
+  /// The replica at this one of `options::locators` is this one, or its answer in this `round` has been passed in.
+  void handle_locator_answer(const std::string& locator, std::uint64_t round = 0);
   /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
@@ -138,7 +141,7 @@ class replica {
   [[nodiscard]] const std::optional<self_description>& better_replica() const noexcept;
   /// The arbiter's record shows a live master that this replica does not reach.
   [[nodiscard]] bool is_cut_off() const noexcept;
-  /// This replica and the arbiter are empty, and it has met no replica with data. Others must be able to learn that.
+  /// This replica and any arbiter are empty, and it has met no replica with data. Others must be able to learn that.
   [[nodiscard]] bool awaits_founding() const noexcept;
   /// See `follower::last_contact`.
   [[nodiscard]] instant last_contact() const noexcept;
@@ -162,8 +165,6 @@ class replica {
   [[nodiscard]] std::map<std::string, std::string> open_disputes(instant now) const;
   /// This process has started as master on a restored or copied database, or that database has had no change since.
   [[nodiscard]] bool is_just_restored() const;
-  /// See `durable_meta::lost`.
-  [[nodiscard]] bool has_lost_database() const noexcept;
   /// The store has refused the last change, usually because the disk is full.
   [[nodiscard]] bool has_storage_trouble() const noexcept;
   [[nodiscard]] replication::status status() const;

@@ -53,6 +53,8 @@ struct shared_state {
   std::string trouble;
   /// Set while a node tells this master of a later term; see `replica::handle_later_term`.
   std::string later_term;
+  /// Set while this replica is empty, and an operator could bootstrap a grid here.
+  std::string bootstrap_advice;
   /// Set while the store refuses changes. The replica still serves the data that it has.
   std::string storage_trouble;
   instant storage_refused_at{instant::min()};  ///< when it last refused a change

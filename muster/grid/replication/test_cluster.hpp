@@ -188,6 +188,12 @@ class cluster {
             [=, this, &target] { target.replica->handle_promotion(ticket{number}, successor, /*force=*/false, now_); });
     return number;
   }
+  std::uint64_t bootstrap(const std::string& name, bool force = false) {
+    const std::uint64_t number = ++last_ticket_;
+    node& target = nodes_.at(name);
+    deliver(target, [=, this, &target] { target.replica->handle_bootstrap(ticket{number}, force, now_); });
+    return number;
+  }
   /// Like `propose`, but changes nothing. The answer comes once every earlier proposal is refused or has reached all
   /// active slaves.
   std::uint64_t barrier(const std::string& name) {
@@ -410,6 +416,10 @@ class cluster {
     if (!decoded || (ignores_strangers && is_answer_of_stranger(target, *decoded))) return;
     deliver(target, [this, &target, from = incoming.from, message = *std::move(decoded)] {
       target.replica->handle_message(from, message, now_);
+      // In `options::locators`, a replica's name stands for its address.
+      if (const auto* answer = std::get_if<description>(&message)) {
+        target.replica->handle_locator_answer(answer->from.name, answer->round);
+      }
     });
   }
 

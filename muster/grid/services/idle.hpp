@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "muster/grid/node/protocol/condition.hpp"
 #include "muster/grid/services/view.hpp"
 
 namespace muster::services {
@@ -12,6 +13,11 @@ inline constexpr std::string_view on_demand_reason = "its server starts on deman
 /// Whether the instance is idle only until its server has finished a start or a restart.
 [[nodiscard]] inline bool is_starting(const instance& one) noexcept {
   return one.verdict.is_idle && one.verdict.reason != on_demand_reason;
+}
+
+/// Tells a server that has crashed, or could not start, from one that was stopped.
+[[nodiscard]] inline bool has_last_run_failed(const node_protocol::server_condition& condition) noexcept {
+  return condition.last_failure.time_ms != 0 && condition.last_failure.time_ms >= condition.started_at_ms;
 }
 
 }  // namespace muster::services

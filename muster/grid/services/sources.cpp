@@ -67,7 +67,9 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   if (is_active) return failing("its server runs without this adapter");
   const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
   if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
-  return can_be_demanded ? idle(std::string{on_demand_reason}) : failing("its server is stopped");
+  if (can_be_demanded) return idle(std::string{on_demand_reason});
+  if (status.state == server_state::activation_timed_out) return failing("its server has not started in time");
+  return failing(has_last_run_failed(status.condition) ? "its server has failed" : "its server is stopped");
 }
 
 /// Whether a server that is not serving may do so soon. One that has failed gets another try.

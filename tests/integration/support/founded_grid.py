@@ -44,7 +44,8 @@ class FoundedGridTest(unittest.TestCase):
         return int(self.founder.api().get(f"/servers/{name}-1")["pid"])
 
     def wait_roles(self, machine: AgentProcess, **expected: str) -> None:
-        wait_equal(lambda: {one["name"]: one["role"] for one in machine.api().get("/replicas")}, expected)
+        wait_equal(lambda: {one["name"]: one["role"] for one in machine.api().get("/replicas")
+                            if one["state"] != "missing"}, expected)
 
     def wait_problems(self, machine: AgentProcess, *expected: str, possible: tuple[str, ...] = ()) -> None:
         """The machine may also have the `possible` kinds of problems, which depend on timing."""

@@ -21,13 +21,18 @@ void keep_backup(const call& asked, const registry::backup& taken) {
   if (open.size() >= open_backups_max) {
     open.erase(std::ranges::min_element(open, {}, [](const auto& one) { return one.second.used_at; }));
   }
-  open.insert_or_assign(asked.name, open_backup{registry::row_stream{taken.state}, asked.replica.strand.now()});
+  open.insert_or_assign(
+      asked.name, open_backup{registry::row_stream{taken.state}, asked.replica.strand.now(), taken.meta.history.last});
   const auto& settings = asked.replica.settings;
   const bytes revocations =
       taken.revoked.empty() ? bytes{} : envelope::seal(uuid{}, trust::encode_revocations(taken.revoked));
+  const auto state = asked.replica.service.current();
+  const bool is_isolated =
+      state->accepts_changes && state->members->size() > 1 && state->replicas->replicas.size() == 1;
   asked.answer(json::object{{"instance", text(settings.instance_name)},
                             {"replica", text(settings.replica_name)},
                             {"last_change", taken.meta.history.last.value()},
+                            {"isolated", is_isolated},
                             {"bytes_max", settings.database.map_bytes_max},
                             {"meta", bytes_to_base64(encode(taken.meta))},
                             {"revocations", bytes_to_base64(revocations)}});
@@ -57,7 +62,14 @@ void read_backup(const call& asked) {
 void end_backup(const call& asked) {
   const auto is_saved = asked.flag("saved");
   if (!is_saved) return asked.refuse(is_saved.error());
-  if (asked.replica.backups->erase(asked.name) != 0 && *is_saved) asked.replica.on_backup_saved();
+  const auto ended = asked.replica.backups->extract(asked.name);
+  if (!ended || !*is_saved) return asked.answer(json::object{});
+  const bool is_stale = asked.flag("stale").value_or(false);
+  if (!is_stale) asked.replica.on_backup_saved();
+  const auto detail = fmt::format("up to change {}{}", ended.mapped().last_change, is_stale ? ", stale" : "");
+  auto& service = asked.replica.service;
+  const registry::audit_record record{asked.caller, "save_backup", asked.replica.settings.replica_name, detail};
+  service.with_replica([&service, record](const auto&) { service.audit().add(record); });  // on its strand
   asked.answer(json::object{});
 }
 

@@ -65,6 +65,7 @@ void get_counters(const call& asked);
 void get_status(const call& asked);
 void list_problems(const call& asked);
 void list_replicas(const call& asked);
+void bootstrap_grid(const call& asked);
 void promote_replica(const call& asked);
 void rejoin_replica(const call& asked);
 void pause_takeover(const call& asked);

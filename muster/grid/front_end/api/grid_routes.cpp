@@ -36,6 +36,7 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
   if (std::ranges::count(status.unasked, view.name) != 0 && view.presence == problems::replica_presence::missing) {
     out["unasked"] = true;
   }
+  if (status.master_name.empty() && view.presence == problems::replica_presence::missing) out["role"] = "unknown";
   if (shares_term) out["term"] = status.history.terms.current().number;
   if (is_master) out["lag"] = 0;
   if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);
@@ -121,6 +122,16 @@ void list_replicas(const call& asked) {
   with_replicas(asked, [asked](json::array replicas) { asked.answer(std::move(replicas)); });
 }
 
+void bootstrap_grid(const call& asked) {
+  const auto force = asked.flag("force");
+  if (!force) return asked.refuse(force.error());
+  asked.replica.service.roles().bootstrap(*force, [asked, force](const result<replication::serial>& outcome) {
+    const auto& name = asked.replica.settings.replica_name;
+    asked.replica.service.audit().add({asked.caller, "bootstrap_grid", name, *force ? "forced" : ""}, outcome);
+    outcome ? asked.then(list_replicas)({}) : asked.refuse(outcome.error());
+  });
+}
+
 void promote_replica(const call& asked) {
   const auto force = asked.flag("force");
   if (!force) return asked.refuse(force.error());
@@ -148,6 +159,13 @@ void forget_replica(const call& asked) {
 }
 
 void list_events(const call& asked) {
+  if (const auto name = asked.parameter("replica"); !name.empty() && name != asked.replica.settings.replica_name) {
+    const auto target =
+        fmt::format("/api/v1/events?replica={}&since={}&cursor={}", percent_encode(name),
+                    percent_encode(asked.parameter("since")), percent_encode(asked.parameter("cursor")));
+    // This replica has admitted the caller.
+    return asked.replica.pass_on({.granted = right::read}, {"GET", target}, asked.done);
+  }
   const auto page = asked.replica.read_events(asked.parameter("cursor"));
   if (!page) return asked.refuse(page.error());
   json::array events;

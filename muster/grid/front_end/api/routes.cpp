@@ -47,11 +47,12 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/status", for_readers, get_status},
     {"GET", "/api/v1/problems", for_readers, list_problems},
     {"GET", "/api/v1/stream", {right::read, route_kind::stream}, refuse_stream},
-    {"GET", "/api/v1/events", for_readers, list_events, {"since", "cursor"}},
+    {"GET", "/api/v1/events", for_readers, list_events, {"since", "cursor", "replica"}},
     {"GET", "/api/v1/sessions", for_readers, list_sessions},
     {"GET", "/api/v1/tokens", for_admins, list_tokens},
     {"POST", "/api/v1/tokens/*", or_root(for_tokens), create_token, {"right", "hash"}},
     {"DELETE", "/api/v1/tokens/*", for_tokens, remove_token},
+    {"POST", "/api/v1/bootstrap", or_root(for_admins), bootstrap_grid, {"force"}},
     {"GET", "/api/v1/replicas", for_readers, list_replicas},
     {"DELETE", "/api/v1/replicas/*", for_master, forget_replica},
     {"POST", "/api/v1/replicas/*/promote", or_root({right::admin, route_kind::promotion}), promote_replica, {"force"}},
@@ -189,6 +190,14 @@ route_needs needs_of(const request& asked, std::string_view own_replica) {
   }
   if (target->parameters.contains("start-first") || target->parameters.contains("rollout")) needs.since = "0.6";
   return needs;
+}
+
+std::string replica_named_by(const request& asked) {
+  const auto target = parse_target(asked.target);
+  const auto found = target ? find_route(asked.method, *target) : fail(target.error());
+  if (!found) return {};
+  if ((*found)->handler == promote_replica) return target->segments.at(name_index);
+  return std::string{(*found)->handler == list_events ? parameter_of(*target, "replica", {}) : ""};
 }
 
 std::string allowed_methods(std::string_view target) {

@@ -30,6 +30,7 @@ struct new_token {
 struct open_backup {
   registry::row_stream rows;
   instant used_at;
+  replication::serial last_change{};
 };
 
 /// One replica, as the routes see it.
@@ -43,6 +44,7 @@ struct backend {
   std::function<result<event_page>(std::string_view cursor)> read_events;
   const metrics::registry_metrics& metrics;
   std::function<void()> on_backup_saved{[] {}};
+  forwarder pass_on{};  ///< to the `replica_named_by` a request
   /// By id. They belong to `strand`.
   std::shared_ptr<std::map<std::string, open_backup>> backups{std::make_shared<std::map<std::string, open_backup>>()};
   // Only the door for HTTP sets the rest.
@@ -54,7 +56,7 @@ struct backend {
 enum class route_kind : std::uint8_t {
   local,      ///< any replica answers
   change,     ///< only the master does
-  promotion,  ///< the master does, if there is one
+  promotion,  ///< the master does, or else `replica_named_by` the request
   stream,     ///< the door subscribes to a `live_feed`
 };
 
@@ -73,6 +75,9 @@ struct route_needs {
 /// A request without a route needs the defaults, and `handle` then says what is wrong with it.
 [[nodiscard]] route_needs needs_of(const request& asked, std::string_view own_replica = {});
 
+/// The replica that a promotion or a read of the event log names. Empty for other requests.
+[[nodiscard]] std::string replica_named_by(const request& asked);
+
 /// The methods that the path of `target` takes, for the header `Allow`.
 [[nodiscard]] std::string allowed_methods(std::string_view target);
 
@@ -80,9 +85,13 @@ struct route_needs {
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done);
 
-/// Adds the path of the first token to the gatekeeper's refusal, if the sender is on this machine and has sent no
+/// Adds the path of the first token to an answer, if the sender is on this machine and has sent no
 /// token.
 [[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
+[[nodiscard]] response with_token_file(response answer, const std::string& file, const credentials& sender);
+
+/// The answer to `GET /api/v1/services` at an agent that reaches no replica.
+[[nodiscard]] response list_stale_services(const services::view& known, std::string_view target);
 
 [[nodiscard]] std::vector<metrics::registry_metrics::server_figures> figures_of_servers(
     const registry::published_state& state);

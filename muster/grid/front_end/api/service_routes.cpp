@@ -5,7 +5,9 @@
 #include <chrono>
 #include <utility>
 #include <vector>
+#include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/base/json_output.hpp"
 #include "muster/base/named_ports.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/api/call.hpp"
@@ -66,6 +68,17 @@ int count_starting(const services::service& service) {
   return count;
 }
 
+json::array summarise_services(const services::view& view, const std::vector<std::string>& tags) {
+  json::array out;
+  for (const auto* service : view.sorted()) {
+    if (service->is_built_in()) continue;
+    auto next = service->instances.begin();
+    while (next != std::default_sentinel && !next->value.has_tags(tags)) ++next;
+    if (next != std::default_sentinel) out.emplace_back(summarise_service(*service));
+  }
+  return out;
+}
+
 json::object prometheus_target(const services::service& service, const services::instance& one) {
   const auto& described = one.record->instance;
   json::object labels{{"__meta_muster_service", service.name},
@@ -107,15 +120,29 @@ json::object summarise_service(const services::service& service) {
 }
 
 void list_services(const call& asked) {
-  const auto tags = asked.target.values_of("tag");
-  json::array out;
-  for (const auto* service : asked.state->services.sorted()) {
-    if (service->is_built_in()) continue;
-    auto next = service->instances.begin();
-    while (next != std::default_sentinel && !next->value.has_tags(tags)) ++next;
-    if (next != std::default_sentinel) out.emplace_back(summarise_service(*service));
+  asked.answer(summarise_services(asked.state->services, asked.target.values_of("tag")));
+}
+
+response list_stale_services(const services::view& known, std::string_view target) {
+  const auto parsed = parse_target(target);
+  if (!parsed) return to_response(parsed.error());
+  const auto tags = parsed->values_of("tag");
+  auto out = summarise_services(known, tags);
+  // In a large grid, an agent knows the instances of only some services.
+  for (const auto& entry : known.outlines) {
+    const auto& outline = entry.value;
+    const auto is_offered = [&](const std::string& tag) {
+      return std::ranges::count(outline.tags, in_lower_case(tag), in_lower_case) != 0;
+    };
+    if (known.find(outline.name) != nullptr || outline.name == "consul" || !std::ranges::all_of(tags, is_offered)) {
+      continue;
+    }
+    auto& row = out.emplace_back(summarise_service({.name = outline.name})).get_object();
+    row["state"] = "unknown";
+    row["tags"] = json::value_from(outline.tags);
   }
-  asked.answer(std::move(out));
+  for (auto& row : out) row.get_object()["stale"] = true;
+  return {200, serialize_json(out)};
 }
 
 void describe_service(const call& asked) {

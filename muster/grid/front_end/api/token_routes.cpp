@@ -54,10 +54,16 @@ void get_caller(const call& asked) {
 }
 
 response with_token_file(response refusal, const backend& replica, const credentials& sender) {
-  if (!sender.is_local || !sender.authorization.empty() || replica.first_token_file.empty()) return refusal;
-  auto body = json::parse(refusal.body).as_object();
-  body["token_file"] = text(replica.first_token_file);
-  return {refusal.status, serialize_json(body)};
+  return with_token_file(std::move(refusal), replica.first_token_file, sender);
+}
+
+response with_token_file(response answer, const std::string& file, const credentials& sender) {
+  if (!sender.is_local || !sender.authorization.empty() || file.empty()) return answer;
+  json::error_code ignored;
+  auto body = json::parse(answer.body, ignored);
+  if (!body.is_object()) return answer;
+  body.get_object()["token_file"] = text(file);
+  return {answer.status, serialize_json(body)};
 }
 
 void list_tokens(const call& asked) {

@@ -1,6 +1,7 @@
-// The slave's side and the master's side of `Muster::Replica::callRoute`.
+// Both sides of `Muster::Replica::callRoute`.
 
 #include "muster/config/ip_network.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
 #include "muster/ice/base/byte_range.hpp"
@@ -11,6 +12,10 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t forwarded_answer_bytes_max = std::size_t{500} << 10U;
+/// Without a session, nothing else would end the wait for a silent replica.
+constexpr int peer_read_timeout_ms = 3'000;
+/// A slave whose machine has just booted waits up to 35 s for the nodes.
+constexpr int peer_promotion_timeout_ms = 45'000;
 
 /// What the operation's parameters lack. An older master ignores it.
 Ice::Context context_of(const api::credentials& sender) {
@@ -32,19 +37,29 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
   const auto on_reply = [done](int status, std::string answer) {
     done({static_cast<unsigned>(status), std::move(answer)});
   };
-  const auto on_failure = [done](const std::exception_ptr& failure) {
-    done(api::to_response({errc::outcome_unknown, "the master has not answered: " + to_error(failure).message}));
-  };
+  const auto named = api::replica_named_by(asked);
   service().with_replica([=, self = shared_from_this()](const replication::replica& replica) {
-    const auto master = replica.master_peer();
-    const auto link = master ? self->find(*master) : nullptr;
-    if (!link) {
+    const bool is_for_master = named.empty() || replica.master_peer();
+    const auto session = is_for_master ? replica.master_peer() : replica.slave_peer(named);
+    auto link = session ? self->find(*session) : nullptr;
+    if (!link && is_for_master) {
       return done(api::to_response({errc::not_master, "this replica reaches no master, so nothing can be changed"}));
     }
+    if (!link) link = self->find(named, replica.history());
+    if (!link) {
+      return done(api::to_response({errc::not_master, fmt::format("'{}' reaches no replica named '{}' that has data",
+                                                                  self->options_.replica_name, named)}));
+    }
+    const auto receiver = is_for_master ? "the master" : fmt::format("replica '{}'", named);
+    const auto on_failure = [done, receiver](const std::exception_ptr& failure) {
+      done(api::to_response({errc::outcome_unknown, receiver + " has not answered: " + to_error(failure).message}));
+    };
+    const int peer_timeout_ms = asked.method == "GET" ? peer_read_timeout_ms : peer_promotion_timeout_ms;
     try {
-      link->remote()->ice_invocationTimeout(-1)->callRouteAsync(sender.authorization, sender.address, sender.is_local,
-                                                                asked.method, asked.target, asked.body, on_reply,
-                                                                on_failure, /*sent=*/nullptr, context_of(sender));
+      link->remote()
+          ->ice_invocationTimeout(is_for_master ? -1 : peer_timeout_ms)
+          ->callRouteAsync(sender.authorization, sender.address, sender.is_local, asked.method, asked.target,
+                           asked.body, on_reply, on_failure, /*sent=*/nullptr, context_of(sender));
     } catch (const Ice::LocalException&) {
       on_failure(std::current_exception());
     }
@@ -83,9 +98,11 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
     }
   }
   const api::request asked{std::move(method), std::move(target), std::move(body)};
+  const bool is_addressed =
+      transport->is_replica(link->id()) && api::replica_named_by(asked) == transport->options().replica_name;
   transport->service().with_replica(
-      [transport, sender, asked, done, from = link->id()](const replication::replica& replica) {
-        if (replica.is_active_slave(from)) return transport->routes()(sender, asked, done);
+      [transport, sender, asked, done, is_addressed, from = link->id()](const replication::replica& replica) {
+        if (is_addressed || replica.is_active_slave(from)) return transport->routes()(sender, asked, done);
         done(api::to_response({errc::unavailable, "only an active slave of this master may pass a request on"}));
       });
 }

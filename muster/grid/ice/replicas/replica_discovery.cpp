@@ -29,7 +29,9 @@ class replica_transport::discovery_round {
       transport_->logged_failures_ = std::move(failures_);
     }
     for (const auto& [locator, replica] : configured_) {
-      if (replica.empty() || answered_.contains(replica)) transport_->service_->handle_locator_answer(locator);
+      if (replica.empty() || answered_.contains(replica)) {
+        transport_->service_->handle_locator_answer(locator, question_.round);
+      }
     }
     transport_->service_->handle_discovery_complete(question_.round);
   }
@@ -126,11 +128,15 @@ class replica_transport::discovery_round {
     });
   }
 
-  bool dismiss_if_stranger(const std::string& key, const replication::self_description& sender) {
-    const std::lock_guard lock{mutex_};
+  bool dismiss_if_stranger(const std::string& key, replica_link& link, const replication::self_description& sender) {
+    std::unique_lock lock{mutex_};
     answered_.insert(key);
     const auto verdict = judge_answer(question_.from, sender, trails_[key], transport_->options_.keeps_role);
     if (verdict == replication::answer_verdict::stranger) strangers_[key] = sender.history.database;
+    lock.unlock();
+    if (verdict == replication::answer_verdict::invited) {
+      link.send(invitation(question_, sender.name), replication::handshake_version);
+    }
     return verdict != replication::answer_verdict::counts;
   }
 
@@ -309,6 +315,7 @@ class replica_transport::discovery_round {
     if (trails_.size() >= asked_max) return false;
     const auto [known, is_new] = trails_.try_emplace(key);
     const bool is_newly_configured = way.is_configured && !std::exchange(known->second.is_configured, true);
+    known->second.is_listed |= way.is_listed;
     known->second.recorded.insert(known->second.recorded.end(), way.recorded.begin(), way.recorded.end());
     return is_new || (is_newly_configured && strangers_.erase(key) != 0);
   }
@@ -376,7 +383,8 @@ void replica_transport::discover(replication::discover request) {
     const auto locator = communicator_->getDefaultLocator();
     if (!locator) return;
     if (!options_.locator_is_discovered) {
-      discovery_round::ask_locator(round, locator, discovery_round::source::configured, {.is_configured = true});
+      discovery_round::ask_locator(round, locator, discovery_round::source::configured,
+                                   {.is_configured = true, .is_listed = true});
       return;
     }
     // The discovery plug-in's locator is an object in this process and has no endpoints. So the registry's Query
@@ -399,9 +407,9 @@ void replica_transport::discover(replication::discover request) {
   }
 }
 
-bool replica_transport::dismiss_if_stranger(const pending_question& answered,
+bool replica_transport::dismiss_if_stranger(const pending_question& answered, replica_link& link,
                                             const replication::self_description& sender) {
-  return answered.round->dismiss_if_stranger(answered.replica, sender);
+  return answered.round->dismiss_if_stranger(answered.replica, link, sender);
 }
 
 void replica_transport::repeat_question(const pending_question& unanswered) {

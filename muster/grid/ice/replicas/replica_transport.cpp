@@ -143,6 +143,26 @@ std::shared_ptr<replica_link> replica_transport::find(replication::peer_id peer)
   return found == links_.end() ? nullptr : found->second;
 }
 
+std::shared_ptr<replica_link> replica_transport::find(const std::string& name, const replication::history& own) const {
+  const std::lock_guard lock{mutex_};
+  const auto found = std::ranges::find_if(handshakes_, [&](const handshake& one) {
+    return one.name == name && !one.database.is_none() && (!own.has_database() || one.database == own.database);
+  });
+  return found == handshakes_.end() ? nullptr : links_.at(found->peer.value());
+}
+
+void replica_transport::note_handshake(const replica_link& link, const replication::self_description& sender) {
+  const std::lock_guard lock{mutex_};
+  if (!links_.contains(link.id().value())) return;
+  std::erase_if(handshakes_, [&](const handshake& one) { return one.peer == link.id(); });
+  handshakes_.insert(handshakes_.begin(), {link.id(), sender.name, sender.history.database});
+}
+
+bool replica_transport::is_replica(replication::peer_id peer) const {
+  const std::lock_guard lock{mutex_};
+  return std::ranges::count(handshakes_, peer, &handshake::peer) != 0;
+}
+
 std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPtr& connection) {
   std::shared_ptr<replica_link> link;
   {
@@ -178,6 +198,7 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
     peer = replication::peer_id{found->second};
     peer_by_connection_.erase(found);
     links_.erase(peer.value());
+    std::erase_if(handshakes_, [&](const handshake& one) { return one.peer == peer; });
     if (const auto pending = pending_questions_.find(peer.value()); pending != pending_questions_.end()) {
       unanswered = std::move(pending->second);
       pending_questions_.erase(pending);
@@ -228,6 +249,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   if (!is_incoming(link.connection())) origin.address.clear();
   const auto problem = certificate_problem(link.connection(), *sender);
   if (!problem) {
+    note_handshake(link, *sender);
     service_->trust().handle_replica(origin, *sender);
     return true;
   }
@@ -293,7 +315,7 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
         if (auto pending = pending_questions_.extract(link->id().value())) answered = std::move(pending.mapped());
       }
     }
-    if (answered.round && dismiss_if_stranger(answered, answer->from)) return;
+    if (answered.round && dismiss_if_stranger(answered, *link, answer->from)) return;
   }
   service_->handle_message(link->id(), std::move(**message));
 }

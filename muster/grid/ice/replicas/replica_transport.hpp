@@ -49,10 +49,11 @@ class replica_transport final : public registry::transport, public std::enable_s
 
   /// To be called before the first message can arrive. The service must outlive the communicator's adapters.
   void attach(registry::service& service);
-  /// Likewise. `take` gets the requests that this master's slaves pass on.
+  /// Likewise. `take` gets the requests that other replicas pass on.
   void offer_routes(api::forwarder take) { routes_ = std::move(take); }
   [[nodiscard]] const api::forwarder& routes() const noexcept { return routes_; }
-  /// On a slave: passes a request on to the master. The answer may take as long as their session lasts.
+  /// Passes a request on to the master. The answer may take as long as their session lasts. A master, and a slave
+  /// without one, pass it on to the `api::replica_named_by` it instead.
   void forward_route(const api::credentials& sender, const api::request& asked, const api::responder& done);
   /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
@@ -78,6 +79,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   // `replica_servant` calls the following functions.
   /// Returns the connection's link, and makes the link if there is none yet. Null after `close`.
   [[nodiscard]] std::shared_ptr<replica_link> link_of(const Ice::ConnectionPtr& connection);
+  /// Whether the peer has passed the handshake of a replica.
+  [[nodiscard]] bool is_replica(replication::peer_id peer) const;
   void handle_frame(const Ice::ConnectionPtr& connection, byte_view frame);
   [[nodiscard]] registry::service& service() const noexcept { return *service_; }
   [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
@@ -92,6 +95,10 @@ class replica_transport final : public registry::transport, public std::enable_s
   replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
   void make_bidirectional_adapter();
   [[nodiscard]] std::shared_ptr<replica_link> find(replication::peer_id peer) const;
+  /// The link on which the replica of this name has last described itself, unless it belongs to another grid than
+  /// `own`.
+  [[nodiscard]] std::shared_ptr<replica_link> find(const std::string& name, const replication::history& own) const;
+  void note_handshake(const replica_link& link, const replication::self_description& sender);
   /// `send` starts the request. It gets the master's proxy and the callbacks for success and failure.
   template <typename Send>
   void forward(replication::peer_id master, registry::registration_done done, const Send& send);
@@ -101,7 +108,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   static void repeat_question(const pending_question& unanswered);
   /// Whether the replication core should not see this answer, because it comes from another grid that the operator has
   /// not pointed this replica at. If so, the addresses that led there are forgotten.
-  [[nodiscard]] static bool dismiss_if_stranger(const pending_question& answered,
+  [[nodiscard]] static bool dismiss_if_stranger(const pending_question& answered, replica_link& link,
                                                 const replication::self_description& sender);
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
@@ -126,6 +133,12 @@ class replica_transport final : public registry::transport, public std::enable_s
   std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_;
   std::unordered_map<const Ice::Connection*, std::uint64_t> peer_by_connection_;
   std::uint64_t last_peer_id_{0};
+  struct handshake {
+    replication::peer_id peer;
+    std::string name;
+    uuid database;
+  };
+  std::vector<handshake> handshakes_;  ///< the last one of each link; the latest comes first
   /// A `describe` message that waits for its answer.
   struct pending_question {
     std::shared_ptr<discovery_round> round;

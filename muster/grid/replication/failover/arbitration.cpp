@@ -55,13 +55,11 @@ void arbitration::call(std::optional<grid_record> replacement, instant now) {
   replacement ? watch_.write(*std::move(replacement), now) : watch_.read(now);
 }
 
-void arbitration::observe(const history& other, instant now) {
+void arbitration::observe(const self_description& other, instant now) {
   const auto progress = [](const history& of) { return std::pair{of.terms.current().number, of.acknowledged}; };
-  // That replica may be emptied too. But only a list of locators can make sure that it is not just down.
-  if (other.has_database()) {
-    knows_data_until_ = shared_.options.locators.empty() ? instant_never : now + 2 * answer_lifetime();
-  }
-  if (other.database == shared_.history().database && progress(other) >= progress(furthest_)) furthest_ = other;
+  others_.observe(other, now);
+  const history& shown = other.history;
+  if (shown.database == shared_.history().database && progress(shown) >= progress(furthest_)) furthest_ = shown;
 }
 
 void arbitration::handle_answer(const result<arbiter::record>& answer, instant now) {
@@ -70,7 +68,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   may_renew_ = news == read || news == written;
   if (may_renew_) {
     is_record_missing_ = !record();
-    if (record()) locator_answered_at_.clear();
+    if (record()) others_.forget_answers();
     if (check_record(record(), shared_.history())) is_paused_ = record()->is_paused;
   }
   if (news != read) term_check_began_at_.reset();
@@ -99,7 +97,7 @@ void arbitration::handle_written() {
 
 void arbitration::proceed(instant now) {
   deadline_ = instant_never;
-  awaits_founding_ = is_record_missing_ && !shared_.history().has_database() && now >= knows_data_until_;
+  awaits_founding_ = is_record_missing_ && !shared_.history().has_database() && !others_.replica_with_data(now);
   is_cut_off_ = !in_sync_ && sighting_.is_out_of_reach(follower_.last_contact(), now);
   if (!in_sync_) {
     proceed_as_slave(now);
@@ -160,20 +158,6 @@ void arbitration::proceed_as_slave(instant now) {
   call(std::nullopt, now);
 }
 
-duration arbitration::answer_lifetime() const {
-  return 2 * (shared_.options.discovery_timeout + shared_.options.retry_delay_max);
-}
-
-// A replica that was empty a while ago, or before a record was seen, may have data now.
-std::vector<std::string> arbitration::awaited_locators(instant now) const {
-  auto out = shared_.options.locators;
-  std::erase_if(out, [&](const std::string& locator) {
-    const auto found = locator_answered_at_.find(locator);
-    return found != locator_answered_at_.end() && now - found->second <= answer_lifetime();
-  });
-  return out;
-}
-
 bool arbitration::has_stranded_quorum(instant now) const {
   const auto& others = follower_.replicas_without_master();
   const auto needed = shared_.options.active_slaves_min;
@@ -192,7 +176,7 @@ void arbitration::consider_claim(instant now) {
   if (shared_.history().terms.current() != term_before_call_) return;
   const duration timeout = shared_.options.takeover_timeout;
   const bool is_probe_unanswered = probe_ && record() == probe_ && watch_.is_unchanged_for(timeout * 2 / 5);
-  const auto awaited = awaited_locators(now);
+  const auto awaited = others_.silent_locators(now);
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = record(),
@@ -201,7 +185,7 @@ void arbitration::consider_claim(instant now) {
                               .mandate = order_ ? order_->mandate : mandate::none,
                               .is_expired = is_probe_unanswered || watch_.is_unchanged_for(timeout),
                               .has_seen_master_end = follower_.has_seen_master_end(),
-                              .may_found = *last_search_end_ >= founding_not_before_ && now >= knows_data_until_,
+                              .may_found = *last_search_end_ >= founding_not_before_ && !others_.replica_with_data(now),
                               .has_stranded_quorum = has_stranded_quorum(now),
                               .awaited_locators = awaited,
                               .record_removal = shared_.options.record_removal},

@@ -1,16 +1,15 @@
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 #include "muster/grid/replication/failover/in_sync_set.hpp"
 #include "muster/grid/replication/failover/master_sighting.hpp"
 #include "muster/grid/replication/failover/record_watch.hpp"
 #include "muster/grid/replication/failover/takeover_checks.hpp"
 #include "muster/grid/replication/master/leader.hpp"
 #include "muster/grid/replication/slave/follower.hpp"
+#include "muster/grid/replication/startup/emptiness_check.hpp"
 
 namespace muster::replication {
 
@@ -39,9 +38,9 @@ class arbitration {
   /// This replica gives up its history, so what others have said about that no longer counts.
   void forget_history() { furthest_ = furthest_before_call_ = {}; }
   /// Called with what each other replica says about itself.
-  void observe(const history& other, instant now);
+  void observe(const self_description& other, instant now);
   /// The replica at this one of `options::locators` has described itself, or is this one.
-  void handle_locator_answer(const std::string& locator, instant now) { locator_answered_at_[locator] = now; }
+  void handle_locator_answer(const std::string& locator, instant now) { others_.handle_locator_answer(locator, now); }
   void handle_answer(const result<arbiter::record>& answer, instant now);
   /// Call it after each input.
   void proceed(instant now);
@@ -60,8 +59,6 @@ class arbitration {
   void consider_renewal(instant now);
   void consider_claim(instant now);
   [[nodiscard]] bool may_write_anew(instant now);
-  [[nodiscard]] duration answer_lifetime() const;
-  [[nodiscard]] std::vector<std::string> awaited_locators(instant now) const;
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
   void handle_written();
   void call(std::optional<grid_record> replacement, instant now);
@@ -92,10 +89,9 @@ class arbitration {
   std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
   master_sighting sighting_{shared_.options};
   bool is_cut_off_{false};
-  std::map<std::string, instant> locator_answered_at_;
+  emptiness_check others_{shared_.options};
   instant claim_not_before_{};
   const instant founding_not_before_;
-  instant knows_data_until_{instant::min()};  ///< another replica has shown a database
   bool awaits_founding_{false};
   std::optional<instant> last_search_end_;  ///< before the last call
   history furthest_;

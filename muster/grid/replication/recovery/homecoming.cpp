@@ -65,10 +65,11 @@ void homecoming::finish(instant now) {
   } else if (outcome) {
     given_up_ = left_;
     own_.adopt_replicas_of_copy(now);
-    shared.report(event_kind::became_slave, shared.options.name,
-                  fmt::format("'{}' had an empty database, and '{}' remembers it, so it has copied that replica's "
-                              "database and runs as a slave",
-                              shared.options.name, source));
+    shared.report(
+        event_kind::became_slave, shared.options.name,
+        fmt::format("'{}' had an empty database, and '{}' remembers or lists it, so it has copied that replica's "
+                    "database and runs as a slave",
+                    shared.options.name, source));
   } else {
     next_role = former_role_;
     shared.report(

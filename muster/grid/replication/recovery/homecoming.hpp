@@ -8,15 +8,13 @@
 
 namespace muster::replication {
 
-/// Whether a database has had no change but its first token, so that its replica may have lost its disk just now.
-[[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
-
 /// What an operator must know of a replica with `durable_meta::lost`.
 [[nodiscard]] std::string loss_message(const durable_meta& own, const options& settings);
 
 /// Brings a replica that has lost its disk, and has founded an empty grid, back to its former grid as a slave. It knows
-/// no replica, but the others remember its name and call it. It copies the caller's database, and keeps its own
-/// until that copy is whole. Only a replica with `options::keeps_role` and without an arbiter does this.
+/// no replica, but the others call it, because they remember its name or list its address. It copies the caller's
+/// database, and keeps its own until that copy is whole. Only a replica with `options::keeps_role` and without an
+/// arbiter does this.
 ///
 /// It also brings a master back that has set its database aside as damaged, from a slave that has all its changes.
 class homecoming {

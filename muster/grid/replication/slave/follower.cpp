@@ -119,6 +119,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   if (masters.empty()) {
     replicas_without_master_ = discovery_.descriptions();
     set_replica_set_from_discovery(now);
+    report_unlisted_copy(now);
     const std::string text =
         self.history.has_database()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
@@ -179,6 +180,23 @@ void follower::set_replica_set_from_discovery(instant now) {
   shared_.set_replicas(/*master_first=*/false, std::move(serving));
 }
 
+void follower::report_unlisted_copy(instant now) {
+  if (!calling_copy_ || calling_copy_->round == shared_.last_discovery_round || shared_.phase() == phase::refused) {
+    return;
+  }
+  if (now >= calling_copy_->last_call + 2 * shared_.options.announce_interval) {
+    calling_copy_.reset();
+    return shared_.trouble.clear();
+  }
+  const auto& copy = calling_copy_->master;
+  shared_.trouble = fmt::format(
+      "master '{}' runs on a copied or restored database at an unknown address{}, so '{}' does not follow it; if it "
+      "has "
+      "moved there for good, add that address to this replica's --join or Ice.Default.Locator and restart it, or else "
+      "stop the copy",
+      copy.name, shared_.location_suffix(copy), shared_.options.name);
+}
+
 void follower::open_session(const discovery::answer& upstream, instant now) {
   upstream_ = upstream;
   last_attempt_ = {last_attempt_.number + 1};
@@ -220,6 +238,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
   }
   last_master_ = received.from.name;
   has_seen_master_end_ = false;
+  calling_copy_.reset();
   // A master without an arbiter does not keep the record true, so this slave gives up its place there.
   if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
   shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
@@ -287,7 +306,9 @@ void follower::observe(const self_description& other, instant now) {
   if (!session_) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.
-    if (is_suitable(other) && !is_stray_copy(other, shared_.describe_self())) {
+    if (is_stray_copy(other, shared_.describe_self())) {
+      calling_copy_ = calling_copy{other, calling_copy_ ? calling_copy_->round : shared_.last_discovery_round, now};
+    } else if (is_suitable(other)) {
       shared_.journal.remember_replica({other.name, other.endpoints}, now);
     }
     // A master that has taken over waits for this slave, so the slave does not finish a search that began too early.

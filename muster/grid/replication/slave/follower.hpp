@@ -96,6 +96,13 @@ class follower {
     bool has_old_endpoints{false};
   };
 
+  /// A master on a copy of this replica's database. It may be a rehearsal, so its address is not remembered.
+  struct calling_copy {
+    self_description master;
+    std::uint64_t round{0};  ///< the last search that had begun before its first call
+    instant last_call{};
+  };
+
   struct session {
     session_id id;
     peer_id peer;
@@ -122,6 +129,8 @@ class follower {
   [[nodiscard]] bool is_passed_over(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   void set_replica_set_from_discovery(instant now);
+  /// Tells the operator of a master on a copied database that has called, but that the search has not found.
+  void report_unlisted_copy(instant now);
   void open_session(const discovery::answer& upstream, instant now);
   /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
   [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
@@ -160,6 +169,7 @@ class follower {
   instant last_contact_{instant::min()};
   bool has_seen_master_end_{false};
   term announced_term_;  // of the last master that has made this slave search at once
+  std::optional<calling_copy> calling_copy_;
   attempt last_attempt_;
   discovery::answer upstream_;  // the replica that was last asked for a session
   std::optional<session> session_;

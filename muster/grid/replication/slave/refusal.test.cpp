@@ -65,6 +65,7 @@ class refusals : public ::testing::Test {
 };
 
 TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and_both_sides_log_it) {
+  cluster_.propose_together("M", {"one=1", "two=2"});  // an empty master is never suggested as the source of a copy
   cluster_.cut("X", "M");
   cluster_.cut("X", "A");
   start_replica("X", role::master);

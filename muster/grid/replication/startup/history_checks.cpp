@@ -70,6 +70,27 @@ std::string successor_message(const self_description& self, const self_descripti
       fork_point(self.history, other.history));
 }
 
+/// It never suggests that an empty database should replace a fuller one.
+std::string other_database_message(const self_description& slave, const self_description& master) {
+  const auto may_replace = [](const history& source, const history& target) {
+    return !is_newly_founded(source) || source.last >= target.last;
+  };
+  auto out = fmt::format(
+      "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the slave's "
+      "Ice.Default.Locator",
+      slave.name, slave.history.database, master.name, master.history.database);
+  if (may_replace(master.history, slave.history)) {
+    out += fmt::format(", or run {} to replace its data", rejoin_command(slave.name));
+  }
+  if (may_replace(slave.history, master.history)) {
+    out += fmt::format(
+        ". If master '{}' has lost its data, start the master once with --initdb-from-replica {} instead, and with an "
+        "Ice.Default.Locator that names that slave",
+        master.name, slave.name);
+  }
+  return out;
+}
+
 /// Why `self` must not start as master while `other` runs; empty if it may.
 std::string reason_not_to_start(const self_description& self, const durable_meta& meta, const self_description& other) {
   if (!self.history.has_database()) {
@@ -165,13 +186,7 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   const auto found = compare(slave.history, master.history);
   if (!found.has_same_database()) {
     out.refused = refusal::other_database;
-    out.message = fmt::format(
-        "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the "
-        "slave's Ice.Default.Locator, or run {} to replace its data. If master "
-        "'{}' has lost its data, start the master once with --initdb-from-replica {} instead, and with an "
-        "Ice.Default.Locator that names that slave",
-        slave.name, slave.history.database, master.name, master.history.database, rejoin_command(slave.name),
-        master.name, slave.name);
+    out.message = other_database_message(slave, master);
     return out;
   }
   const term slave_term = slave.history.terms.current();

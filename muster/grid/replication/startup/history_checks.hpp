@@ -24,6 +24,9 @@ namespace muster::replication {
   return replica.role == role::master && (replica.phase == phase::asking || replica.phase == phase::storing_role);
 }
 
+/// Whether a database has had no change but its first token, so that its replica may have lost its disk just now.
+[[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
+
 /// Whether a slave may follow a master, and from which change on.
 struct follow_verdict {
   /// The reason of a refusal; nothing if the slave may follow.

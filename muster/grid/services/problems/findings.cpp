@@ -11,6 +11,7 @@
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/deployment/server_features.hpp"
 #include "muster/grid/services/edits.hpp"
+#include "muster/grid/services/idle.hpp"
 
 namespace muster::problems {
 namespace {
@@ -58,6 +59,18 @@ void add_warnings(findings& out, std::string_view daemon, const node_protocol::d
   add(kind::certificate_expiring, condition.certificate_warning);
 }
 
+/// A server with manual activation that was never started, that an operator has stopped, or that has finished.
+bool is_meant_to_be_stopped(const std::string& id, const catalog::state& stored, const deployment::grid_state& grid) {
+  using enum node_protocol::server_state;
+  const auto* deployed = stored.find_server(id);
+  const auto* reported = grid.servers.find(id);
+  if (deployed == nullptr || reported == nullptr || !deployed->entry.problem.empty()) return false;
+  const auto& activation = deployed->entry.server->activation;
+  const auto& status = reported->status;
+  return (activation.empty() || activation == "manual") && (status.state == inactive || status.state == deactivating) &&
+         !services::has_last_run_failed(status.condition);
+}
+
 std::string cause_with_output(const node_protocol::server_failure& failure) {
   return with_output(failure.cause, failure.output);
 }
@@ -70,9 +83,11 @@ findings examine_replica(const replica_view& replica) {
     out.push_back({found, fmt::format("replica '{}' {}", replica.name, text)});
   };
   if (replica.lacks_master) {
+    const auto last_master =
+        replica.last_master.empty() ? "it back" : fmt::format("back the last master, '{}'", replica.last_master);
     add(kind::no_master,
-        fmt::format("reaches no master, so nothing can be changed; bring it back, or use `muster replicas promote {}`",
-                    shell_word(replica.name)));
+        fmt::format("reaches no master, so nothing can be changed; bring {}, or use `muster replicas promote {}`",
+                    last_master, shell_word(replica.name)));
   }
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
@@ -85,8 +100,13 @@ findings examine_replica(const replica_view& replica) {
   }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing) {
+    const std::string_view hint =
+        replica.may_ignore_copy && replica.refusal.empty()
+            ? ", which runs on a copied or restored database; if the master has moved to a new address, add that to "
+              "the slave's --join or Ice.Default.Locator and restart the slave"
+            : "";
     add(kind::slave_missing,
-        fmt::format("is not connected to the master; if it is retired, use `muster replicas forget {}`",
+        fmt::format("is not connected to the master{}; if it is retired, use `muster replicas forget {}`", hint,
                     shell_word(replica.name)));
   }
   if (replica.ignores_revocations) {
@@ -210,7 +230,8 @@ std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const cat
   if (status.state == node_protocol::server_state::active) return "runs without this adapter";
   const bool will_start = status.starts_on_demand || status.state == node_protocol::server_state::activating ||
                           descriptor::has_session_activation(deployed->entry);
-  return will_start ? "" : "is stopped";
+  if (will_start) return {};
+  return services::has_last_run_failed(status.condition) ? "has failed" : "is stopped";
 }
 
 findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
@@ -218,19 +239,25 @@ findings examine_group(const catalog::replica_group& group, const catalog::state
   const descriptor::adapter_entry* first = nullptr;
   for (const auto& member : group.deployed_members) {
     if (obstacle_of(member.entry, stored, grid).empty()) return {};
+    if (is_meant_to_be_stopped(member.entry.server, stored, grid)) continue;
     if (first == nullptr || member.entry.id < first->id) first = &member.entry;
   }
-  if (!group.members.empty()) return {};
+  if (!group.members.empty() || (first == nullptr && !group.deployed_members.empty())) return {};
   const auto cause = first == nullptr ? "it is empty"
                                       : fmt::format("server '{}' {}", first->server, obstacle_of(*first, stored, grid));
   return {{kind::group_unavailable, fmt::format("group '{}' has no member that can serve: {}", group.id(), cause)}};
 }
 
-findings examine_service(const services::service& service) {
+findings examine_service(const services::service& service, const catalog::state& stored,
+                         const deployment::grid_state& grid) {
   if (service.count(catalog::health::passing) + service.idle + service.may_fail != 0) return {};
-  const auto& example = service.instances.begin()->value;
-  return {{kind::service_unavailable, fmt::format("service '{}' has no passing instance ('{}': {})", service.name,
-                                                  example.id(), example.verdict.reason)}};
+  for (const auto& entry : service.instances) {
+    const auto& example = entry.value;
+    if (is_meant_to_be_stopped(example.server, stored, grid)) continue;
+    return {{kind::service_unavailable, fmt::format("service '{}' has no passing instance ('{}': {})", service.name,
+                                                    example.id(), example.verdict.reason)}};
+  }
+  return {};
 }
 
 std::string with_output(const std::string& message, std::string_view output) {

@@ -28,6 +28,8 @@ struct replica_view {
   std::string dispute{};            ///< see `replication::disputes`
   bool ignores_revocations{false};  ///< the grid has some, and this replica is too old for them
   std::string undecided_tail{};     ///< see `replica_endpoints::undecided_tail`
+  std::string last_master{};        ///< for `lacks_master`; empty if it is unknown
+  bool may_ignore_copy{false};      ///< the master runs on a copied database, and no slave follows it
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);
@@ -38,7 +40,8 @@ struct replica_view {
                                     const deployment::grid_state& grid);
 [[nodiscard]] std::optional<finding> examine_address(const catalog::host& host);
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
-[[nodiscard]] findings examine_service(const services::service& service);
+[[nodiscard]] findings examine_service(const services::service& service, const catalog::state& stored = {},
+                                       const deployment::grid_state& grid = {});
 [[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
                                      const deployment::grid_state& grid);
 

@@ -90,7 +90,7 @@ findings problem_tracker::examine_group_here(const catalog::replica_group& group
 }
 
 findings problem_tracker::examine_service_here(const services::service& service) const {
-  auto found = examine_service(service);
+  auto found = examine_service(service, state_.stored, state_.grid);
   if (found.empty() || !state_.move_trouble) return found;
   for (const auto& instance : service.instances) {
     if (is_unmoved(instance.value.node)) return {};

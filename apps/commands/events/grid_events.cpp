@@ -1,0 +1,115 @@
+#include "apps/commands/events/grid_events.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "apps/commands/operate/terminal.hpp"
+#include "muster/grid/registry/release.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// A request to a silent replica holds up the events of the others.
+constexpr std::chrono::seconds unread_log_retry_delay{10};
+constexpr std::time_t duplicate_window_s = 30;
+
+}  // namespace
+
+grid_events::grid_events(const operate::api_client& registry, std::string since, warning_sink warn)
+    : registry_{registry}, since_{std::move(since)}, warn_{std::move(warn)}, logs_(1) {}
+
+result<void> grid_events::include_all_replicas() {
+  using operate::field;
+  const auto status = registry_.call("GET", {"status"});
+  if (!status) return fail(status.error());
+  const auto& replicas = status->at("replicas").as_array();
+  const auto answering = field(*status, "replica");
+  // The list begins with the master.
+  const auto first = registry_.can_pass_to_master() ? field(replicas.front(), "name") : answering;
+  const bool can_name_replicas = std::ranges::all_of(replicas, [&](const auto& replica) {
+    const auto name = field(replica, "name");
+    return (name != answering && name != first) || registry::is_at_least(field(replica, "version"), "0.7");
+  });
+  logs_.front().replica = first;
+  if (registry_.can_pass_to_master()) logs_.front().place = {{"at", "master"}};
+  if (can_name_replicas) logs_.front().place = {{"replica", first}};
+  for (const auto& replica : replicas) {
+    const auto name = field(replica, "name");
+    const auto version = field(replica, "version");
+    if (name == first) continue;
+    if (can_name_replicas && (version.empty() || registry::is_at_least(version, "0.7"))) {
+      logs_.push_back({name, {{"replica", name}}});
+    } else {
+      warn_of_unread(name, "until all replicas run 0.7.0, that needs --replica");
+    }
+  }
+  return {};
+}
+
+result<std::optional<boost::json::value>> grid_events::next() {
+  while (true) {
+    const auto earliest = find_earliest();
+    if (!earliest) return fail(earliest.error());
+    if (*earliest == nullptr) break;
+    auto& log = **earliest;
+    std::optional<boost::json::value> record = std::move(log.unread.front());
+    log.unread.pop_front();
+    if (!is_duplicate(*record, log)) return record;
+  }
+  for (auto& log : logs_) log.is_at_end = log.retry_at && os::now() < *log.retry_at;
+  return std::nullopt;
+}
+
+bool grid_events::is_duplicate(const boost::json::value& record, const replica_log& log) {
+  using operate::field;
+  const auto name = field(record, "event");
+  if (name != "server_ended" && !name.starts_with("machine_")) return false;
+  std::tm parts{};
+  ::strptime(field(record, "time").c_str(), "%FT%T", &parts);
+  const std::time_t time = ::timegm(&parts);
+  auto& last = last_shown_[fmt::format("{} {} {}", name, field(record, "subject"), field(record, "detail"))];
+  if (last.log != nullptr && last.log != &log && time - last.time <= duplicate_window_s) return true;
+  last = {&log, time};
+  return false;
+}
+
+result<grid_events::replica_log*> grid_events::find_earliest() {
+  const auto next_time = [](const replica_log& log) { return operate::field(log.unread.front(), "time"); };
+  replica_log* earliest = nullptr;
+  for (auto& log : logs_) {
+    if (const auto fetched = fetch(log); !fetched) {
+      const bool had_failed = std::exchange(log.retry_at, os::now() + unread_log_retry_delay).has_value();
+      // This cheap request tells whether only that log is out of reach.
+      if (logs_.size() == 1 || !registry_.call("GET", {"counters"})) return fail(fetched.error());
+      if (!had_failed) warn_of_unread(log.replica, fetched.error().message);
+      log.is_at_end = true;
+    }
+    if (!log.unread.empty() && (earliest == nullptr || next_time(log) < next_time(*earliest))) earliest = &log;
+  }
+  return earliest;
+}
+
+result<void> grid_events::fetch(replica_log& log) {
+  while (log.unread.empty() && !log.is_at_end) {
+    auto parameters = log.place;
+    parameters.emplace_back("since", since_);
+    parameters.emplace_back("cursor", log.cursor);
+    const auto page = registry_.call("GET", {"events"}, parameters);
+    if (!page) return fail(page.error());
+    log.retry_at.reset();
+    if (page->at("gap").as_bool()) warn_(event_gap_warning);
+    for (const auto& record : page->at("events").as_array()) log.unread.push_back(record);
+    log.cursor = operate::field(*page, "cursor");
+    log.is_at_end = page->at("at_end").as_bool();
+  }
+  return {};
+}
+
+void grid_events::warn_of_unread(const std::string& replica, const std::string& cause) const {
+  warn_(printable(
+      fmt::format("events may be missing, because the log of replica '{}' cannot be read: {}", replica, cause)));
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/replication/options.hpp"
+
+namespace muster::replication {
+
+/// Collects the evidence that all replicas are empty, which an empty replica needs before it creates a grid. Silence is
+/// no evidence, so the replica at each of `options::locators` must have answered.
+class emptiness_check {
+ public:
+  explicit emptiness_check(const options& settings) noexcept : options_{settings} {}
+
+  /// Called with what each other replica says about itself.
+  void observe(const self_description& other, instant now);
+  /// The replica at this one of `options::locators` has described itself, or is this one.
+  void handle_locator_answer(const std::string& locator, instant now) { answered_at_[locator] = now; }
+  /// The replicas that have answered so far may have data by now.
+  void forget_answers() noexcept { answered_at_.clear(); }
+
+  /// The name of a replica that has recently shown a database.
+  [[nodiscard]] std::optional<std::string> replica_with_data(instant now) const;
+  /// Those that have not answered recently.
+  [[nodiscard]] std::vector<std::string> silent_locators(instant now) const;
+
+ private:
+  [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
+
+  const options& options_;
+  std::map<std::string, instant> answered_at_;     ///< by locator
+  std::map<std::string, instant> has_data_until_;  ///< by name
+};
+
+}  // namespace muster::replication
