@@ -110,6 +110,8 @@ bool rollout_drill::is_settled(const machine* master) const {
   for (const auto& entry : state->view.state.rollouts()) {
     if (!entry.value.content->has_ended()) return false;
   }
+  // The master refuses the next rollout until the nodes have confirmed the last change of this one.
+  if (!state->replicas->find(state->master_name)->driven_rollouts.empty()) return false;
   const auto running = processes();
   const auto is_new = [&](const auto& process) {
     return process.second == releases_.back() && !replaced_.contains(process.first);
