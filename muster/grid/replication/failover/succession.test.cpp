@@ -36,6 +36,18 @@ TEST_F(a_promotion, answers_the_changes_before_it_and_refuses_those_after_it) {
   EXPECT_EQ(masters(), "A");
 }
 
+TEST_F(a_promotion, during_the_restart_of_the_master_does_not_leave_the_grid_without_one) {
+  grid.promote("M", "A");
+  settle();
+  grid.crash("A");
+  settle();
+  grid.start(cluster::defaults("A", role::slave));
+  const auto promotion = grid.promote("B", "B");
+  settle();
+  EXPECT_FALSE(*grid.answer("B", promotion));
+  EXPECT_EQ(masters(), "A");
+}
+
 TEST_F(a_promotion, of_a_slave_that_has_just_fallen_silent_keeps_the_master) {
   grid.pause("A");
   const auto promotion = grid.promote("M", "A");

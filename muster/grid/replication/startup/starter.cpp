@@ -104,17 +104,34 @@ void starter::handle_description(peer_id from, const description& received, inst
 
 void starter::handle_discovery_complete(std::uint64_t round) noexcept { discovery_.handle_complete(round); }
 
+bool starter::must_await_candidate(const std::vector<self_description>& others) const {
+  if (is_promotion_ || shared_.options.force || shared_.journal.meta().last_role != role::master) return false;
+  return std::ranges::any_of(others, [this](const self_description& other) {
+    return is_starting_master(other) && other.name != shared_.options.name &&
+           compare(shared_.history(), other.history).has_same_terms();
+  });
+}
+
 void starter::handle_tick(instant now) {
-  if (stage_ == stage::asking && discovery_.is_over(now)) {
-    discovery_.cancel();
-    const auto others = discovery_.descriptions();
-    report_silent_replicas(others);
-    decide_start_as_master(others);
+  if (now < next_deadline()) return;
+  const duration timeout = shared_.options.startup_check_timeout;
+  if (stage_ == stage::awaiting_candidate) {
+    stage_ = stage::asking_again;
+    return discovery_.begin(shared_, now, timeout);
   }
+  discovery_.cancel();
+  const auto others = discovery_.descriptions();
+  if (stage_ == stage::asking && must_await_candidate(others)) {
+    stage_ = stage::awaiting_candidate;
+    candidate_decides_at_ = now + timeout;
+    return;
+  }
+  report_silent_replicas(others);
+  decide_start_as_master(others);
 }
 
 instant starter::next_deadline() const noexcept {
-  return stage_ == stage::asking ? discovery_.deadline() : instant_never;
+  return stage_ == stage::awaiting_candidate ? candidate_decides_at_ : discovery_.deadline();
 }
 
 void starter::report_silent_replicas(const std::vector<self_description>& others) {

@@ -41,7 +41,7 @@ class starter {
   void refuse(const std::string& text);
 
  private:
-  enum class stage { idle, asking, ready_to_persist, persisting, done, refused };
+  enum class stage { idle, asking, awaiting_candidate, asking_again, ready_to_persist, persisting, done, refused };
 
   void start_as_slave();
   void store_role_of_master();
@@ -50,11 +50,15 @@ class starter {
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
   /// Whether the master of the later term that `other` knows may be among the silent replicas.
   [[nodiscard]] bool may_await_successor(const self_description& other) const;
+  /// Whether a restarting master has met a slave that is being promoted. That slave withdraws if it has heard this
+  /// master, so the grid would be left without one if this master yielded too.
+  [[nodiscard]] bool must_await_candidate(const std::vector<self_description>& others) const;
   void yield(std::string objection);
 
   shared_state& shared_;
   stage stage_{stage::idle};
   discovery discovery_;
+  instant candidate_decides_at_{};
   bool is_promotion_{false};  // of a running replica
   std::string objection_;
   durable_meta new_meta_;
