@@ -42,6 +42,15 @@ class OutageTest(EqualServersTest):
             self.start(master)
             self.wait_master(successor)
 
+    def test_the_other_steps_of_the_guide_work_from_each_machine(self):
+        for machine in (*self.servers, self.agent):
+            backup = self.folder / f"backup-{machine.name}"
+            self.wait_status(machine, "master  active")
+            machine.muster("backup", "save", backup, token=self.token)
+            machine.muster("backup", "restore", backup, token=self.token)
+            machine.muster("replicas", "rejoin", "c", token="" if machine.is_server else self.token)
+            self.wait_master(self.a)
+
     def test_events_from_before_a_promotion_are_shown_or_their_log_is_named(self):
         self.a.muster("token", "create", "before")
         self.a.muster("replicas", "promote", "b")
