@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
 #include "muster/grid/services/view.hpp"
 
@@ -14,6 +15,9 @@ inline constexpr std::string_view on_demand_reason = "its server starts on deman
 [[nodiscard]] inline bool is_starting(const instance& one) noexcept {
   return one.verdict.is_idle && one.verdict.reason != on_demand_reason;
 }
+
+/// Defined in sources.cpp.
+[[nodiscard]] bool has_manual_activation(const descriptor::server_entry& server);
 
 /// Tells a server that has crashed, or could not start, from one that was stopped.
 [[nodiscard]] inline bool has_last_run_failed(const node_protocol::server_condition& condition) noexcept {

@@ -240,4 +240,8 @@ instance as_reported(instance deployed, const node_protocol::server_status& stat
   return deployed;
 }
 
+bool has_manual_activation(const descriptor::server_entry& server) {
+  return server.server->activation.empty() || server.server->activation == "manual";
+}
+
 }  // namespace muster::services

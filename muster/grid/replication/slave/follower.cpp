@@ -191,9 +191,8 @@ void follower::report_unlisted_copy(instant now) {
   const auto& copy = calling_copy_->master;
   shared_.trouble = fmt::format(
       "master '{}' runs on a copied or restored database at an unknown address{}, so '{}' does not follow it; if it "
-      "has "
-      "moved there for good, add that address to this replica's --join or Ice.Default.Locator and restart it, or else "
-      "stop the copy",
+      "has moved there for good, add that address to this replica's --join or Ice.Default.Locator and restart it, or "
+      "else stop the copy",
       copy.name, shared_.location_suffix(copy), shared_.options.name);
 }
 

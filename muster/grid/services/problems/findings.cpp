@@ -65,10 +65,9 @@ bool is_meant_to_be_stopped(const std::string& id, const catalog::state& stored,
   const auto* deployed = stored.find_server(id);
   const auto* reported = grid.servers.find(id);
   if (deployed == nullptr || reported == nullptr || !deployed->entry.problem.empty()) return false;
-  const auto& activation = deployed->entry.server->activation;
   const auto& status = reported->status;
-  return (activation.empty() || activation == "manual") && (status.state == inactive || status.state == deactivating) &&
-         !services::has_last_run_failed(status.condition);
+  return services::has_manual_activation(deployed->entry) &&
+         (status.state == inactive || status.state == deactivating) && !services::has_last_run_failed(status.condition);
 }
 
 std::string cause_with_output(const node_protocol::server_failure& failure) {
