@@ -99,7 +99,7 @@ if(MUSTER_REGISTRY)
   if(NOT MUSTER_CORES_ONLY)
     list(APPEND folders console cmake/longest_first) # the long units of apps wait for the console's bundle
   endif()
-  set(grid catalog lineage trust replication daemon locator node deployment services)
+  set(grid catalog lineage trust replication daemon locator node rollout deployment services)
   if(NOT MUSTER_CORES_ONLY)
     list(APPEND grid registry front_end front_end/dns agent ice local_locator)
   endif()

@@ -44,6 +44,7 @@ void inspector::perform(const grid_node::inspection_job& job, bool allows_root,
                         const node_protocol::inspection_done& done) {
   if (!job.server) return inspect_this_process(job.content, done);
   if (const auto* request = std::get_if<node_protocol::file_read>(&job.content)) {
+    if (job.is_removed) return files_.read_left_file(*job.server, allows_root, *request, done);
     return files_.read_server_file(*job.server, allows_root, *request, done);
   }
   const auto process = ice::to_proxy(communicator_, job.process.content());

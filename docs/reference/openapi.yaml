@@ -231,6 +231,7 @@ paths:
         - $ref: "#/components/parameters/file"
         - $ref: "#/components/parameters/lines"
         - $ref: "#/components/parameters/cursor"
+        - $ref: "#/components/parameters/former-node"
       responses: {"200": {$ref: "#/components/responses/LogPiece"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/servers/{name}/start:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -316,6 +317,7 @@ paths:
         - $ref: "#/components/parameters/allow-down"
         - $ref: "#/components/parameters/if-tag"
         - $ref: "#/components/parameters/rollout"
+        - $ref: "#/components/parameters/strategy"
       requestBody: {$ref: "#/components/requestBodies/Application"}
       responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}:
@@ -428,6 +430,7 @@ paths:
         - $ref: "#/components/parameters/allow-down"
         - $ref: "#/components/parameters/if-tag"
         - $ref: "#/components/parameters/rollout"
+        - $ref: "#/components/parameters/strategy"
       requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
       responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/changes/batch:
@@ -627,7 +630,14 @@ components:
        description: "The id of the rollout. Choose one to find its outcome after a lost answer."}
     start-first:
       {name: start-first, in: query, schema: {type: boolean},
-       description: "Start the earlier copies before the present ones stop. Default: as the last update has done."}
+       description: "Start the earlier copies before the present ones stop. Default: the application's update strategy."}
+    strategy:
+      {name: strategy, in: query, schema: {enum: [start-first, stop-first]},
+       description: "With rolling=true: store this order, `delay` and `stable` as the update strategy of a program of
+         `muster run`. It changes no id in the descriptor. Other applications store both times without it."}
+    former-node:
+      {name: node, in: query, schema: {type: string},
+       description: "For a server that is no longer deployed: the node that has its output"}
     if-tag:
       {name: if-tag, in: query, schema: {type: string},
        description: "Refuse unless the application still has this `tag`; with `none`, unless it is new"}
@@ -970,6 +980,9 @@ components:
         name: {type: string}
         version: {type: integer, description: "The number that a rollback takes"}
         started_first: {type: boolean}
+        strategy:
+          type: object
+          properties: {order: {enum: [start-first, stop-first]}, delay: {type: string}, stable: {type: string}}
         revision: {type: integer}
         updated: {type: string, format: date-time}
         updated_by: {type: string}
@@ -1007,6 +1020,7 @@ components:
         state: {enum: [running, interrupted, complete, failed]}
         begun: {type: string, format: date-time}
         taken_over: {type: boolean}
+        waiting: {type: [string, "null"], description: Why the master does not resume it yet}
         left_out: {type: array, items: {type: string}}
         steps:
           type: array

@@ -21,6 +21,10 @@ grid_node::action_done host::perform(const grid_node::host_action& action) {
     done.pid = pids_[id] = ++last_pid_;
     done.start = ports_of(done.pid);
     handlers_.on_start(id, running_[id] = version_of(*spawn->plan));
+    if (!is_broken(running_.at(id))) return done;
+    run_.clock.after(milliseconds{100} + run_.up_to(milliseconds{500}), [this, id, pid = done.pid] {
+      if (pid_of(id) == pid) crash(id);
+    });
   } else if (std::holds_alternative<grid_node::signal_process>(action.content)) {
     if (!running_.contains(id)) return done;
     handlers_.on_signal(id, running_.at(id));

@@ -32,6 +32,9 @@ class host {
   void store(const grid_node::adoption_record& record);
   [[nodiscard]] std::vector<grid_node::found_server> scan() const;
 
+  /// From now on, each process of this version fails within a second.
+  void break_version(version number) { broken_.insert(number); }
+  [[nodiscard]] bool is_broken(version number) const { return broken_.contains(number); }
   void crash(const std::string& id);
   /// Since the boot. The node may then delay the next start.
   [[nodiscard]] bool has_crashed(const std::string& id) const { return crashed_.contains(id); }
@@ -56,6 +59,7 @@ class host {
   std::map<std::string, std::int32_t> pids_;
   std::map<std::string, std::int32_t> condemned_;
   std::set<std::string> crashed_;
+  std::set<version> broken_;
   std::int32_t last_pid_{0};
 };
 

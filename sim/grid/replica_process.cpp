@@ -51,7 +51,7 @@ replica_process::replica_process(const surroundings& around, const std::string& 
   service_ = registry::service::make({.instance_name = settings_.instance_name,
                                       .own_endpoints = {.published = {.client = address, .internal = address},
                                                         .host = std::string{machine_names.at(around_.machine)},
-                                                        .condition = {.version = "0.6.0"}},
+                                                        .condition = {.version = "0.7.0"}},
                                       .replication = std::move(replication),
                                       .sessions = {},
                                       .nodes = {.session_timeout = settings_.sessions.node_session_timeout},

@@ -2,15 +2,20 @@
 
 #include <algorithm>
 
-#include "muster/grid/catalog/descriptor/copies.hpp"
 #include "muster/grid/catalog/rollback.hpp"
+#include "muster/grid/catalog/transfer/restore_plan.hpp"
+#include "muster/grid/catalog/versions.hpp"
 
 namespace muster::sim::grid {
 namespace {
 
 constexpr const char* drilled = "drilled";
-constexpr int drill_rounds = 4;
+constexpr int drill_rounds = 6;
 constexpr duration disturbance_delay_max = seconds{4};
+/// A withdrawal ends 10 s after its delay, and the next master may withdraw the process again just before that.
+constexpr duration withdrawal_time_max = seconds{25};
+
+version release_in(const catalog::state& stored) { return versions_in(stored).begin()->second; }
 
 }  // namespace
 
@@ -19,15 +24,14 @@ void rollout_drill::start(std::function<void()> then) {
   // The stop of a master's machine is a fault for the copies there, so two copies are elsewhere.
   copies_ = {server_count, server_count + 1, grid_.any_server().index()};
   copies_.resize(1 + run_.random.below(copies_.size()));
-  starts_first_ = copies_.size() == 1 || run_.random.chance(1, 3);
+  const catalog::update_strategy strategy{.starts_first = copies_.size() == 1 || run_.random.chance(1, 3)};
   for (const auto machine : copies_) {
     for (const char* suffix : {"", "b"})
       ledger_.programs[fmt::format("{}-{}{}", drilled, machine, suffix)].machine = machine;
   }
-  releases_.push_back(++ledger_.last_version);
-  admin_.find_master()->replica()->administration().add_application({}, descriptor_for(releases_.back()), {},
-                                                                    [](const auto&) {});
-  round_began_at_ = run_.now();
+  round_ = {.began_at = run_.now(), .wanted = ++ledger_.last_version};
+  admin_.find_master()->replica()->administration().add_application({}, descriptor_for(round_.wanted),
+                                                                    {.strategy = strategy}, [](const auto&) {});
   watch();
 }
 
@@ -53,27 +57,57 @@ registry::update_policy rollout_drill::any_policy() {
 }
 
 void rollout_drill::begin_round(machine& master) {
-  ++round_;
-  round_began_at_ = run_.now();
-  replaced_ = processes();
-  const bool restarts = copies_.size() > 1 && run_.random.chance(1, 2);
-  if (restarts) restart(master);
-  if (!restarts || run_.random.chance(1, 3)) deploy(master);
+  const auto release = release_in(backups_.emplace_back(master.state()->view.state));
+  round_ = {round_.number + 1, run_.now(), processes(), release, release};
+  if (copies_.size() > 1 && run_.random.chance(1, 3)) {
+    restart(master);
+    if (run_.random.chance(1, 3)) deploy(master, operation::update);
+  } else {
+    deploy(master, static_cast<operation>(run_.random.below(5)));
+  }
   run_.clock.after(milliseconds{500} + run_.up_to(disturbance_delay_max), [this] { disturb(); });
 }
 
-void rollout_drill::deploy(machine& master) {
-  const auto state = master.state();
-  const auto& stored = *state->view.state.find_application(drilled);
-  const bool goes_back = releases_.size() > 1 && run_.random.chance(1, 2);
-  releases_.push_back(goes_back ? releases_[releases_.size() - 2] : ++ledger_.last_version);
-  auto wanted = descriptor_for(releases_.back());
-  descriptor::set_second_ids(wanted, descriptor::has_second_ids(stored.info->descriptor) != starts_first_);
-  if (goes_back) wanted = catalog::descriptor_for_rollback(stored, releases_.size() - 2, std::nullopt).value();
-  run_.say(master.name(), "** rolls {} to release {}", goes_back ? "back" : "on", releases_.back());
+void rollout_drill::deploy(machine& master, operation kind) {
+  const auto& current = backups_.back();
+  const auto& stored = *current.find_application(drilled);
+  const auto& earlier = backups_[run_.random.below(backups_.size())];
+  const bool goes_back =
+      (kind == operation::rollback || kind == operation::restore) && release_in(earlier) != round_.previous;
+  round_.wanted = goes_back ? release_in(earlier) : ++ledger_.last_version;
+  auto wanted = descriptor_for(round_.wanted);
+  if (!goes_back) {
+    catalog::choose_ids(stored, catalog::strategy_of(stored).starts_first, wanted);
+  } else if (kind == operation::rollback) {
+    const auto number = catalog::versions_of(*earlier.find_application(drilled)).back().number;
+    wanted = catalog::descriptor_for_rollback(stored, number, std::nullopt).value();
+  } else {
+    const auto step = transfer::plan_restore(current, earlier, drilled).value().at(0);
+    if (step.removes()) run_.report_violation("a restore of the same copies needs --force");
+    wanted = *std::get<catalog::sync_application>(step.changes.at(0)).descriptor;
+  }
+  run_.say(master.name(), "** rolls {} to {}release {}", goes_back ? "back" : "on",
+           kind == operation::broken_update ? "the broken " : "", round_.wanted);
+  round_.may_fail = kind == operation::broken_update || kind == operation::undone_update;
+  if (kind == operation::broken_update) {
+    for (const auto machine : copies_) grid_.machines[machine].host.break_version(round_.wanted);
+    round_.wanted = round_.previous;
+  } else if (kind == operation::undone_update) {
+    run_.clock.after(milliseconds{500} + run_.up_to(2 * disturbance_delay_max), [this] { undo(); });
+  }
   auto policy = any_policy();
-  if (run_.defect == sabotage::updates_at_once) policy.rolling_delay.reset();
+  if (run_.defect == sabotage::updates_at_once && !round_.may_fail) policy.rolling_delay.reset();
   master.replica()->administration().sync_application({}, wanted, policy, [](const auto&) {});
+}
+
+void rollout_drill::undo() {
+  auto* master = admin_.find_master();
+  if (master == nullptr) return;
+  run_.say(master->name(), "** undoes the update");
+  const auto note_answer = [this, number = round_.number](const registry::admin_result<void>& undone) {
+    if (undone && round_.number == number) round_.wanted = round_.previous;
+  };
+  master->replica()->administration().rollouts().resume({}, drilled, rollout::goal::undo, note_answer);
 }
 
 void rollout_drill::restart(machine& master) {
@@ -86,20 +120,31 @@ void rollout_drill::restart(machine& master) {
 
 void rollout_drill::disturb() {
   auto* master = admin_.find_master();
-  switch (run_.random.below(run_.has_arbiter ? 5 : 4)) {
+  switch (run_.random.below(6)) {
     case 0: return master->reload();
     case 1: return master->kill();
     case 2: return admin_.restart(*master);
     case 3: return admin_.promote(grid_.any_server(), /*force=*/false, [](const auto&) {});
-    default: master->lose_power(); run_.clock.after(run_.up_to(seconds{50}), [master] { master->boot(); });
+    case 4: return cut_power(*master);
+    default:
+      round_.may_fail = true;
+      round_.may_be_empty = copies_.size() < 3;
+      cut_power(grid_.machines[copies_[run_.random.below(copies_.size())]]);
   }
+}
+
+void rollout_drill::cut_power(machine& victim) {
+  victim.lose_power();
+  run_.clock.after(run_.up_to(seconds{50}), [&victim] { victim.boot(); });
 }
 
 rollout_drill::process_list rollout_drill::processes() const {
   process_list out;
   for (const auto machine : copies_) {
     const auto& host = grid_.machines[machine].host;
-    for (const auto& [id, release] : host.running()) out[{machine, host.pid_of(id)}] = release;
+    for (const auto& [id, release] : host.running()) {
+      if (!host.is_broken(release)) out[{machine, host.pid_of(id)}] = release;
+    }
   }
   return out;
 }
@@ -110,27 +155,44 @@ bool rollout_drill::is_settled(const machine* master) const {
   for (const auto& entry : state->view.state.rollouts()) {
     if (!entry.value.content->has_ended()) return false;
   }
-  // The master refuses the next rollout until the nodes have confirmed the last change of this one.
-  if (!state->replicas->find(state->master_name)->driven_rollouts.empty()) return false;
+  const auto release = release_in(state->view.state);
+  if (release != round_.wanted && !(round_.may_fail && release == round_.previous)) return false;
   const auto running = processes();
   const auto is_new = [&](const auto& process) {
-    return process.second == releases_.back() && !replaced_.contains(process.first);
+    return process.second == release && (round_.may_fail || !round_.before.contains(process.first));
   };
   return state->problems.empty() && state->nodes.nodes.size() == agent_count &&
          state->replicas->replicas.size() == server_count &&
-         std::ranges::all_of(grid_.servers(), &machine::has_daemon) && running.size() == copies_.size() &&
+         std::ranges::all_of(grid_.agents(), &machine::has_daemon) && running.size() == copies_.size() &&
          std::ranges::all_of(running, is_new);
+}
+
+void rollout_drill::check_withdrawals() {
+  const auto before = std::exchange(withdrawn_since_, {});
+  for (const auto* server : grid_.servers()) {
+    const auto state = server->state();
+    if (!state) continue;
+    for (const auto& reported : state->nodes.servers) {
+      const auto process = std::pair{ledger_.programs.at(reported.status.id).machine, reported.status.pid};
+      if (!reported.status.condition.is_withdrawn || !last_seen_.contains(process)) continue;
+      const auto since = withdrawn_since_[process] = before.contains(process) ? before.at(process) : run_.now();
+      if (run_.now() - since > withdrawal_time_max) run_.report_violation("{} stays hidden", reported.status.id);
+    }
+  }
 }
 
 void rollout_drill::watch() {
   const auto before = std::exchange(last_seen_, processes());
   const bool has_served =
       std::ranges::any_of(before, [&](const auto& process) { return last_seen_.contains(process.first); });
-  if (round_ != 0 && !has_served) return run_.report_violation("a rollout leaves the service empty");
-  const auto age = run_.now() - round_began_at_;
+  if (round_.number != 0 && !has_served && !round_.may_be_empty) {
+    return run_.report_violation("a rollout leaves the service empty");
+  }
+  check_withdrawals();
+  const auto age = run_.now() - round_.began_at;
   if (age > seconds{150}) return run_.report_violation("the rollouts do not end with new processes of their release");
   if (auto* master = age > 3 * disturbance_delay_max ? admin_.find_master() : nullptr; is_settled(master)) {
-    if (round_ == drill_rounds) {
+    if (round_.number == drill_rounds) {
       master->replica()->administration().remove_application({}, drilled, [](const auto&) {});
       return then_();
     }

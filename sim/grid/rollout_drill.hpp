@@ -8,11 +8,15 @@
 
 namespace muster::sim::grid {
 
-/// Updates, rolls back and restarts one service while its master is reloaded, killed, restarted or replaced. There are
-/// no other faults, and no operator helps. It promises that:
+/// Updates, rolls back, restores and restarts one service, deploys broken releases, and undoes updates. Meanwhile its
+/// master is reloaded, killed, restarted or replaced, or a machine loses power. There are no other faults, and no
+/// operator helps. It promises that:
 ///
-/// 1. Some process of the service lasts through each half second, if it has two copies or starts first.
-/// 2. Each rollout is complete in the end: all copies have new processes, of the wanted version.
+/// 1. Some healthy process of the service lasts through each half second, if it has two copies or starts first. To lose
+///    the machine of a copy, it needs three.
+/// 2. Each rollout ends, and all copies then run the stored version. That is the previous one after a broken release or
+///    an acknowledged undo. Otherwise all copies have new processes of the wanted one, unless one has lost its machine.
+/// 3. No healthy process stays withdrawn for long.
 class rollout_drill {
  public:
   rollout_drill(site& grid, ledger& history, administrator& admin) : grid_{grid}, ledger_{history}, admin_{admin} {}
@@ -24,11 +28,25 @@ class rollout_drill {
   /// The versions of the service's processes, by machine and process id.
   using process_list = std::map<std::pair<node_index, std::int32_t>, version>;
 
+  enum class operation : std::uint8_t { update, rollback, restore, broken_update, undone_update };
+  struct round {
+    int number{0};
+    instant began_at{};
+    process_list before{};
+    version previous{0};
+    version wanted{0};
+    bool may_fail{false};  ///< then it may also end with `previous`, and with old processes
+    bool may_be_empty{false};
+  };
+
   void begin_round(machine& master);
-  void deploy(machine& master);
+  void deploy(machine& master, operation kind);
+  void undo();
   void restart(machine& master);
   void disturb();
+  void cut_power(machine& victim);
   void watch();
+  void check_withdrawals();
   [[nodiscard]] bool is_settled(const machine* master) const;
   [[nodiscard]] IceGrid::ApplicationDescriptor descriptor_for(version release) const;
   [[nodiscard]] registry::update_policy any_policy();
@@ -40,11 +58,9 @@ class rollout_drill {
   administrator& admin_;
   std::function<void()> then_;
   std::vector<node_index> copies_;
-  bool starts_first_{false};
-  int round_{0};
-  instant round_began_at_{};
-  std::vector<version> releases_;  ///< of each version of the application
-  process_list replaced_;          ///< at the beginning of the round
+  round round_;
+  std::vector<catalog::state> backups_;  ///< from the beginning of each round
+  std::map<process_list::key_type, instant> withdrawn_since_;
   process_list last_seen_;
 };
 

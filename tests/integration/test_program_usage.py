@@ -33,6 +33,21 @@ class UsageTest(RunTest):
         self.assertEqual((figures["restarts_total"], set(figures)),
                          ("2", {"restarts_total", "memory_bytes", "cpu_seconds_total"}))
 
+    def test_cpu_time_does_not_fall_when_an_orphan_exits_or_the_node_is_reloaded(self):
+        def usage():
+            server = self.agent.api().get("/servers/web-1")
+            return server["memory_bytes"] or 0, server["cpu_s"]
+        hog = "import signal; sum(range(3 * 10**7)); held = b'x' * (64 << 20); signal.pause()"
+        script = f'(/usr/bin/python3 -c "{hog}" & echo $! >orphan); exec sleep 600'
+        self.muster("run", "web", "--check", "none", "--", "sh", "-c", script)
+        wait_until(lambda: usage()[0] > 64 << 20, "the orphan counts")
+        before = usage()[1]
+        orphan = int((self.folder / "orphan").read_text())
+        for change in (lambda: os.kill(orphan, signal.SIGKILL), self.agent.reload):
+            change()
+            wait_until(lambda: 0 < usage()[0] < 64 << 20, "the node has measured again")
+            self.assertGreaterEqual(usage()[1], before)
+
     def test_output_does_not_vanish_into_a_deleted_or_moved_file(self):
         self.muster("run", "plain", "--check", "none", "--", "sh", "-c", TICKS)
         self.deploy(self.server_xml({"Ice.Admin.Enabled": "0"}, "-c", TICKS, exe="sh"))

@@ -182,7 +182,7 @@ class RollingTest(OperatorTest):
             wait_until(lambda: progress in self.muster("app", "list", "--replica", replica), f"{replica} shows it")
         self.assertRegex(run(MUSTER, "status", "--locator", self.grid.locator).stdout, f"ROLLOUT.*\napp +{progress}")
         rollout = {"application": "app", "switched": 2, "total": 3, "failure": None, "running": True, "begun_by": "ann",
-                   "kind": "update", "id": Api(self.master).get("/rollouts")[0]["id"]}
+                   "kind": "update", "waiting": None, "id": Api(self.master).get("/rollouts")[0]["id"]}
         self.assertEqual(Api(self.slave).get("/status")["rollouts"], [rollout])
         self.assertEqual(self.json("app", "list")["applications"][0]["rollout"], rollout)
         self.assertEqual(self.problems(), {})
@@ -214,6 +214,45 @@ class RollingTest(OperatorTest):
         self.master.start()
         self.grid.open_gate("b")
         self.assertEqual((command.process.wait(), self.versions()), (0, dict.fromkeys("abc", "2")))
+
+    def restart_the_master_without_its_slave(self):
+        self.slave.kill()
+        self.master.kill()
+        self.master.start()
+        self.node.wait_up(self.master)
+        self.grid.open_gate("b")
+        self.wait_state("b", State.Active)
+        self.assertRegex(run(MUSTER, "status", "--locator", self.grid.locator).stdout,
+                         "app +waiting.*2 of 3.*may have been replaced")
+        self.assertNotIn("rollout_taken_over", self.master.log())
+
+    def test_a_restarted_master_that_may_have_been_replaced_waits_for_a_slave(self):
+        self.hold_at_b().process.kill()
+        self.restart_the_master_without_its_slave()
+        self.slave.start()
+        wait_until(lambda: Api(self.master).get("/rollouts")[0]["state"] == "complete", "the rollout goes on")
+
+    def test_an_operator_resumes_the_restart_of_a_master_that_waits_for_a_slave(self):
+        self.update(self.file("1"), "--wait")
+        pids = self.pids()
+        command = self.in_background("servers", "restart", "--app", "app", "--delay", "0s", "--stable", "3s")
+        self.wait_new_process("b", pids[1])
+        command.process.kill()
+        self.restart_the_master_without_its_slave()
+        self.assertIn("is complete", self.muster("app", "resume", "app"))
+        self.assertFalse(set(pids) & set(self.pids()))
+
+    def test_a_healthy_member_does_not_stay_hidden_after_the_master_has_died(self):
+        self.update(self.file("1"), "--wait")
+        self.in_background("app", "sync", self.file("2"), "--rolling", "--delay", "3s")
+        wait_until(lambda: Api(self.slave).get("/servers/a")["withdrawn"], "a is withdrawn")
+        self.master.kill()
+        wait_until(lambda: self.ask("group", self.slave) == "a", "a is back in its group")
+
+    def test_a_rolling_sync_stores_its_times_and_a_plain_one_keeps_them(self):
+        self.update(self.file("1", "a"), *ROLLING, "--stable", "200ms")
+        self.update(self.file("2", "a"))
+        self.assertIn("delay: 100ms\n    stable: 200ms", self.muster("app", "describe", "app"))
 
     def test_a_late_undo_does_not_delete_the_data_of_an_added_server(self):
         self.update(self.file("1", "a"), "--wait")

@@ -129,6 +129,15 @@ class OutageTest(RolloutTest):
         self.muster("app", "undo", "web")
         self.assertEqual(self.servers("withdrawn"), {"web-1": False})
 
+    def test_the_old_copy_does_not_stay_hidden_for_the_whole_delay_after_the_new_one_has_crashed(self):
+        self.run_web()
+        ports = self.wait_ports(1)
+        command = self.start("run", "web", "--keep", "--start-first", "--env", "V=2", "--delay", "1h")
+        wait_until(lambda: self.servers("withdrawn")["web-1"], "the old copy is withdrawn")
+        self.muster("servers", "signal", "web-1b", "SIGSEGV")
+        self.assertIn("restored", self.release(command, status=1))
+        wait_equal(self.ports, ports)
+
     def test_disabling_the_new_copy_does_not_remove_the_old_one(self):
         self.run_web()
         pids = self.servers("pid")
@@ -185,8 +194,30 @@ class CheckTest(RolloutTest):
         undone = [one for one in self.agent.api().get("/events")["events"] if one["event"] == "undo_rollout"]
         self.assertRegex(undone[0]["detail"], "exit code 3$")
 
+    def test_the_whole_output_of_a_failed_update_that_started_first_can_be_read(self):
+        self.run_web()
+        self.grid.add_agent("b", "--run-programs", self.agent).start()
+        for node in "ba":
+            script = f"echo no module {node}; seq 12; exit 3"
+            self.muster("run", "web", "--keep", "--start-first", "--on", node, "--", "sh", "-c", script, status=1)
+            self.assertIn(f"web-1b | no module {node}\n", self.muster("logs", "web"))
+        self.agent.reload()
+        self.muster("run", "web", "--keep", "--env", "V=2")
+        self.assertNotIn("no module", self.muster("logs", "web"))
+        self.assertIn("no module a\n", self.muster("logs", "web-1b"))
+        self.agent.api(self.agent.token).get("/servers/..%2Foutput%2Fweb-1b/logs?node=a&file=stdout", status=400)
+
 
 class OptionsTest(RolloutTest):
+    def test_keep_does_not_silently_run_a_new_release_in_the_old_directory(self):
+        self.run_web()
+        self.assertNotIn("--dir", self.muster("run", "web", "--keep", "--dry-run", "--", "./web"))
+        self.folder /= "v2"
+        self.folder.mkdir()
+        self.assertIn("--dir", self.muster("run", "web", "--keep", "--", *GATED))
+        for options in (("--env", "V=2"), ("--dir", ".", "--", "./start")):
+            self.assertNotIn("--dir", self.muster("run", "web", "--keep", "--dry-run", *options))
+
     def test_keep_changes_only_what_the_line_names(self):
         options = ("--copies", 2, "--on", "a", "--tag", "x", "--grace", "9s", "--stop-signal", "INT", "--stop-timeout",
                    "2s", "--restart-failing", "--env", "A=$${a}$$")

@@ -236,6 +236,9 @@ class KeptOutputTest(RunTest):
         wait_until(lambda: len(follower.lines) == 3, "the follower has three lines")
         self.assertEqual([(line["server"], line["line"]) for line in map(json.loads, follower.lines)],
                          [("web-1", "first"), ("web-1b", "second"), ("web-2b", "second")])
+        self.muster("run", "web", "--keep", "--", "./web", "say=third")
+        wait_until(lambda: "".join(follower.lines).count("third") == 2, "the follower has both new lines")
+        self.assertEqual(len(follower.lines), 5, "it repeats no line of the first web-1")
         self.assertIn("there is no application", self.muster("logs", "wbe", status=1))
 
 

@@ -362,8 +362,9 @@ class Release060Test(EachRelease, OperatorTest):
         wait_equal(lambda: [(one["kind"], one["state"]) for one in self.rollouts(self.master, name)], [(kind, state)])
 
     def start_with_the_rollouts(self):
-        """The servers `r2` and `s1` wait at their gates."""
+        """The servers `r2` and `s1` wait at their gates. A restarted master resumes rollouts once it has a slave."""
         self.master.start()
+        restore(self.grid, self.release, "slave1").start()
         self.grid.add_node("node2").start()
 
     def versions(self):

@@ -236,6 +236,25 @@ class ReleasedCommandsTest(EachCommand, AgentsTest):
     program, agent_program = RELEASED, MUSTER
 
 
+class StrategyTest(AgentsTest):
+    def test_it_is_stored_only_when_all_replicas_can_read_it(self):
+        self.start_pair(RELEASED, RELEASED)
+        slave = self.add("b", RELEASED, "--server", self.server).start()
+        for colour in ("red", "green"):
+            self.command_of(RELEASED, "run", "web", "--on", "n", "--start-first", "--", "./web", colour)
+        for upgraded, delay, copy in ((self.server, "1s", "web-1"), (slave, "5ms", "web-1b")):
+            self.install(upgraded, MUSTER)
+            upgraded.reload()
+            wait_equal(lambda: [one["state"] for one in self.server.api().get("/replicas")], ["active"] * 2)
+            text = self.command_of(MUSTER, "run", "web", "--keep", "--delay", "5ms", "--env", f"V={delay}")
+            self.assertEqual("is not stored" in text, upgraded is self.server)
+            for _ in range(2):
+                self.command_of(RELEASED, "app", "rollback", "web")
+            self.assertEqual([one["id"] for one in slave.api().get("/servers")], [copy])
+            self.assertEqual(self.server.api().get("/applications/web")["strategy"],
+                             {"order": "start-first", "delay": delay, "stable": "0s"})
+
+
 class RollingUpgradeTest(AgentsTest):
     released = RELEASED
 

@@ -63,11 +63,14 @@ void add_rollback_options(verb_parser& verb, app_command_line& line) {
   verb.add_flag("--dry-run", line.is_dry_run, "Show what would change, but do not change it.");
   verb.add_flag("--force", line.is_forced, "Go back even if that removes a server, and so deletes its data.");
   verb.add_flag("--start-first", line.starts_first,
-                "Start the earlier copies before the present ones stop. Default: as the last update has done.");
+                "Start the earlier copies before the present ones stop. Default: the application's update strategy.");
   verb.add_flag("--stop-first", line.stops_first, "Replace one copy after the other.")->excludes("--start-first");
-  verb.add_value("--delay", "TIME", line.delay, "How long a withdrawn member still runs, up to 24h. Default: 1s.")
+  verb.add_value("--delay", "TIME", line.delay,
+                 "How long a withdrawn member still runs, up to 24h. Default: the application's update strategy.")
       ->check(check_delay);
-  add_stable_option(verb, line.stable_time);
+  verb.add_value("--stable", "TIME", line.stable_time,
+                 "How long each new server must keep passing, up to 24h. Default: the application's update strategy.")
+      ->check(check_delay);
   add_down_option(verb, line.allows_down_nodes);
 }
 

@@ -145,10 +145,13 @@ void describe_applications(const config::app_command_line& line, report& out) {
   const auto state = access.copy_applications();
   if (!state) return out.add_error(state.error());
   auto versions = member_of_applications(**access.connect(), "version");
+  auto strategies = member_of_applications(**access.connect(), "strategy");
   for (const std::string& name : line.names) {
     if (const auto* stored = state->find_application(name)) {
       for (const std::string& warning : stored->owned->warnings) out.warn(warning);
-      report_application(stored_json(*stored, versions), stored->info->descriptor, *stored->owned, out);
+      auto summary = stored_json(*stored, versions);
+      summary["strategy"] = strategies[api::to_json_text(name)];
+      report_application(std::move(summary), stored->info->descriptor, *stored->owned, out);
     } else {
       out.add_error(
           {errc::not_found, fmt::format("application '{}' does not exist; muster app list shows the names", name)});

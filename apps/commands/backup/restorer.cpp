@@ -3,9 +3,13 @@
 #include <utility>
 
 #include "apps/commands/backup/restorer.hpp"
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/base/control_characters.hpp"
+#include "muster/base/duration_text.hpp"
+#include "muster/grid/catalog/rollback.hpp"
+#include "muster/grid/registry/release.hpp"
 #include "muster/grid/registry/update_policy.hpp"
 
 namespace muster::apps::backup {
@@ -44,14 +48,20 @@ class change_batch {
 result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
                                             const operate::api_client& master) {
   operate::pairs parameters{{"allow-down", "true"}};
-  if (const auto* sync = std::get_if<catalog::sync_application>(&step.changes.front())) {
+  auto change = step.changes.front();
+  if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), registry::release_with_strategies)) {
+    catalog::omit_strategy(change);
+  }
+  if (const auto* sync = std::get_if<catalog::sync_application>(&change)) {
     if (before->rollout) return master.call("POST", {"applications", step.subject, "resume"}, parameters);
+    const auto strategy = catalog::strategy_of(*before);
+    parameters.emplace_back("stable", to_duration_text(strategy.stable_time));
     if (catalog::check_can_roll(*before->owned, descriptor::expand_application(*sync->descriptor))) {
-      parameters.emplace_back("rolling", "true");
+      parameters.insert(parameters.end(), {{"rolling", "true"}, {"delay", to_duration_text(strategy.delay)}});
     }
   }
   parameters.insert(parameters.end(), {{"wait", "true"}, {"if-tag", registry::tag_of(before)}});
-  return master.call("POST", {"changes"}, parameters, bytes_to_base64(catalog::encode(step.changes.front())));
+  return master.call("POST", {"changes"}, parameters, bytes_to_base64(catalog::encode(change)));
 }
 
 result<void> restore_application(const restore_step& step, const catalog::state& planned_from,

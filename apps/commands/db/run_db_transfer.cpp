@@ -71,6 +71,10 @@ result<void> export_data(const config::export_database& command) {
   const auto holder = communicator_for_proxies();
   if (!holder) return fail(holder.error());
   for (const auto& application : state->applications()) {
+    if (application.strategy && *application.strategy != catalog::update_strategy{}) {
+      print_warning("muster db export",
+                    fmt::format("application '{}' is exported without its update strategy", application.id()));
+    }
     if (!application.rollout) continue;
     print_warning(
         "muster db export",

@@ -5,6 +5,7 @@
 
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/log_printer.hpp"
+#include "apps/commands/operate/log_sources.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
@@ -22,12 +23,12 @@ class log_follower {
         lines_{file_, std::bind_front(&log_printer::print, &printer, server_)} {}
 
   /// Prints what is new. Fails only if the session is lost; a file that cannot be read is reported once.
-  [[nodiscard]] result<void> catch_up(const api_client& registry) {
+  [[nodiscard]] result<void> catch_up(const api_client& registry, const log_source& source) {
     bool has_news = false;
     for (bool is_at_end = false; !is_at_end;) {
       pairs parameters = line_.parameters;
       parameters.insert(parameters.end(), {{"file", file_}, {"cursor", cursor_}});
-      const auto chunk = registry.call("GET", {"servers", server_, "logs"}, parameters);
+      const auto chunk = source.read(registry, std::move(parameters));
       if (!chunk && chunk.error().code != errc::conflict) return fail(chunk.error());
       // A follower meets copies whose files do not exist yet, and copies that have just been removed.
       failures_ = chunk ? 0 : failures_ + 1;
@@ -62,24 +63,19 @@ class log_follower {
   std::uint64_t failures_{0};  ///< in a row
 };
 
-/// Empty if the file cannot be read.
-std::string identify_log(const api_client& registry, const std::string& server, std::string_view file) {
-  const auto end = registry.call("GET", {"servers", server, "logs"}, {{"file", std::string{file}}, {"lines", "0"}});
-  return end ? field(*end, "file_id") : "";
-}
-
 /// The standard streams that go to a file, and only one if they share it. The files `may_appear` at the first start.
-std::vector<std::string> streams_of(const api_client& registry, const std::string& server, bool may_appear) {
-  const auto output = identify_log(registry, server, "stdout");
-  const auto errors = identify_log(registry, server, "stderr");
+std::vector<std::string> streams_of(const api_client& registry, const log_source& source, bool may_appear) {
+  const auto output = source.identify(registry, "stdout");
+  const auto errors = source.identify(registry, "stderr");
   if (output.empty() && errors.empty() && may_appear) return {"stdout", "stderr"};
   if (output.empty() || output == errors) return {"stderr"};
   if (errors.empty()) return {"stdout"};
   return {"stdout", "stderr"};
 }
 
-void follow_server(const command_line& line, const api_client& registry, const std::string& id, log_printer& printer,
+void follow_server(const command_line& line, const api_client& registry, const log_source& source, log_printer& printer,
                    std::list<log_follower>& followers) {
+  const auto& id = source.server;
   const auto is_its = [&](const log_follower& one) { return one.server() == id; };
   const bool is_new = std::ranges::none_of(followers, is_its);
   const auto chosen = std::ranges::find(line.parameters, "file", &pairs::value_type::first);
@@ -88,7 +84,7 @@ void follow_server(const command_line& line, const api_client& registry, const s
     return;
   }
   if (std::ranges::any_of(followers, [&](const auto& one) { return is_its(one) && !one.is_provisional(); })) return;
-  if (!identify_log(registry, id, node_protocol::journal_log).empty()) {
+  if (!source.identify(registry, node_protocol::journal_log).empty()) {
     followers.remove_if(is_its);
     followers.emplace_back(line, printer, id, std::string{node_protocol::journal_log});
   } else if (is_new) {
@@ -96,27 +92,48 @@ void follow_server(const command_line& line, const api_client& registry, const s
       print_warning(line.program,
                     printable(id + ": only programs without Ice that a node of 0.5 has started have times"));
     }
-    for (const auto& file : streams_of(registry, id, line.follows)) followers.emplace_back(line, printer, id, file);
+    for (const auto& file : streams_of(registry, source, line.follows)) followers.emplace_back(line, printer, id, file);
   }
+}
+
+/// `select` is called before each round of reading.
+result<int> print_logs(const command_line& line, const api_client& registry,
+                       const std::function<std::vector<log_source>()>& select) {
+  log_printer printer{line};
+  std::list<log_follower> followers;
+  do {
+    const auto sources = select();
+    const auto source_of = [&](const log_follower& one) {
+      return std::ranges::find(sources, one.server(), &log_source::server);
+    };
+    for (const auto& source : sources) follow_server(line, registry, source, printer, followers);
+    if (sources.size() > 1) printer.name_servers();
+    for (auto& follower : followers) {
+      // It keeps its position, because the next update that starts first brings its server's id back.
+      if (source_of(follower) == sources.end()) continue;
+      if (const auto outcome = follower.catch_up(registry, *source_of(follower)); !outcome) {
+        return fail(outcome.error());
+      }
+    }
+  } while (line.follows && pause_while_read(std::chrono::milliseconds{250}));
+  return std::ranges::any_of(followers, &log_follower::has_failed) && !line.follows ? 1 : 0;
 }
 
 }  // namespace
 
 result<int> show_logs(const command_line& line, const api_client& registry, const json::array& servers) {
-  const auto id_of = [](const json::value& server) { return field(server, "id"); };
-  log_printer printer{line};
-  std::list<log_follower> followers;
-  for (json::array selected = servers;;) {
-    followers.remove_if([&](const auto& one) { return std::ranges::count(selected, one.server(), id_of) == 0; });
-    for (const auto& server : selected) follow_server(line, registry, id_of(server), printer, followers);
-    if (selected.size() > 1) printer.name_servers();
-    for (auto& follower : followers) {
-      if (const auto outcome = follower.catch_up(registry); !outcome) return fail(outcome.error());
+  const bool is_whole_application = line.selection.size() == 1 && line.selection.front().first == "app";
+  failed_servers failed{registry};
+  json::array selected = servers;
+  return print_logs(line, registry, [&] {
+    if (line.follows) selected = registry.call("GET", {"servers"}, line.selection).value_or(selected).as_array();
+    std::vector<log_source> out;
+    for (const auto& server : selected) out.push_back({field(server, "id")});
+    if (is_whole_application) {
+      std::ranges::copy(failed.of_application(line.selection.front().second, selected), std::back_inserter(out));
     }
-    if (!line.follows || !pause_while_read(std::chrono::milliseconds{250})) break;
-    if (auto current = registry.call("GET", {"servers"}, line.selection)) selected = std::move(current->as_array());
-  }
-  return std::ranges::any_of(followers, &log_follower::has_failed) ? 1 : 0;
+    return out;
+  });
 }
 
 result<int> show_logs_by_name(command_line line, const api_client& registry) {
@@ -125,8 +142,14 @@ result<int> show_logs_by_name(command_line line, const api_client& registry) {
     const auto servers = registry.call("GET", {"servers"}, line.selection);
     if (!servers && servers.error().code != errc::conflict) return fail(servers.error());
     if (!servers) continue;
-    if (servers->as_array().empty() && !line.follows) return fail(errc::not_found, "'{}' has no copies", line.name);
+    if (servers->as_array().empty() && !line.follows &&
+        failed_servers{registry}.of_application(line.name, {}).empty()) {
+      return fail(errc::not_found, "'{}' has no copies", line.name);
+    }
     return show_logs(line, registry, servers->as_array());
+  }
+  if (auto removed = failed_servers{registry}.with_id(line.name); !removed.empty()) {
+    return print_logs(line, registry, [&] { return removed; });
   }
   return fail(errc::not_found, "there is no application, deployed service, replica group or server '{}'", line.name);
 }

@@ -1,15 +1,19 @@
-// `muster servers restart`. The master drives it as a rollout. If none can, the command takes the same steps.
+// `muster servers restart`. The master drives it as a rollout. If none can, the command drives the same core.
 
 #include <algorithm>
 #include <future>
 #include <set>
+#include <thread>
 
 #include "apps/commands/operate/commands.hpp"
+#include "apps/commands/operate/restart_view.hpp"
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
+#include "muster/grid/rollout/machine.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps::operate {
 namespace {
@@ -77,59 +81,50 @@ class restart_report {
   json::array restarted_;
 };
 
-/// The state of each node, which is `failing` if its disk does.
-json::object node_states(const api_client& registry) {
-  json::object out;
-  const auto status = registry.call("GET", {"status"});
-  if (!status) return out;
-  for (const auto& node : status->at("nodes").as_array()) out[field(node, "name")] = node.at("state");
-  for (const auto& problem : status->at("problems").as_array()) {
-    if (field(problem, "kind") == "disk_failing" && field(problem, "subject_type") == "node") {
-      out[field(problem, "subject")] = "failing";
-    }
-  }
-  return out;
-}
-
-/// The servers that can be restarted. Those that serve come last, so that their groups get help first.
-result<json::array> plan_restart(const command_line& line, const json::value& nodes, const json::array& selected,
-                                 restart_report& report) {
-  json::array out;
-  for (const auto& server : selected) {
-    const auto id = field(server, "id");
-    const auto node = field(nodes, field(server, "node"));
-    const bool is_down = node == "down" || node == "silent";
-    if (node.starts_with("drain") || ((is_down || node == "failing") && has_key(line.parameters, "allow-down"))) {
-      report.leave_out(id, "is on a node that is " + node);
-    } else if (is_down) {
-      return fail(errc::conflict, "{}: node '{}' is not active; --allow-down leaves it out", id, field(server, "node"));
-    } else if (field(server, "enabled") != "false") {
-      out.push_back(server);
-    } else if (has_key(line.selection, "group")) {
-      report.leave_out(id, "is disabled");
-    } else {
+/// Says why the plan leaves servers out. Fails if the operator has named a disabled one, or if none is left.
+result<void> report_plan(const command_line& line, const rollout::record& planned, const restart_view& grid,
+                         restart_report& report) {
+  for (const auto& id : planned.left_out) {
+    const auto node = grid.state_of(grid.server(id).node);
+    const bool is_for_node = node.starts_with("drain") || (planned.allows_down_nodes && node != "up");
+    if (!is_for_node && !has_key(line.selection, "group")) {
       return fail(errc::conflict, "{}: the server is disabled, so it could not start again", id);
     }
+    report.leave_out(id, is_for_node ? "is on a node that is " + node : "is disabled");
   }
-  if (out.empty()) return fail(errc::not_found, "none of these servers can be restarted");
-  std::stable_partition(out.begin(), out.end(), [](const json::value& server) {
-    return field(server, "state") != "active" || !field(server, "check_failure").empty();
-  });
-  return out;
+  return planned.steps.empty() ? fail(errc::not_found, "none of these servers can be restarted") : result<void>{};
 }
 
-result<void> restart_one_by_one(const command_line& line, const api_client& registry, const json::array& servers,
-                                restart_report& report) {
+/// Nothing is stored without a master, and one route checks, withdraws, restarts and proves a server. So the effects
+/// around `action::restart` succeed at once.
+result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
+                                restart_view& grid, restart_report& report) {
   auto parameters = line.parameters;
   std::erase_if(parameters, [](const auto& one) { return one.first == "allow-down"; });
-  for (std::size_t i = 0; i < servers.size(); ++i) {
-    const auto id = field(servers[i], "id");
-    show_progress(fmt::format("restart {} ({} of {}) ...", printable(id), i + 1, servers.size()));
-    auto answer = registry.call("POST", {"servers", id, "restart"}, parameters);
-    if (!answer) return fail(errc::conflict, "{}: {}", id, answer.error().message);
-    report.add(*std::move(answer));
+  rollout::machine core{std::move(planned), /*changes=*/{}, grid};
+  for (core.begin(); !core.outcome();) {
+    const auto wanted = core.poll_effect(os::now());
+    const bool restarts = wanted && wanted->what == rollout::action::restart;
+    result<void> outcome;
+    if (!wanted) {
+      show_progress("waiting for the nodes ...");
+      std::this_thread::sleep_for(std::chrono::seconds{1});  // tidy: allow, because it polls another process
+    } else if (restarts) {
+      const auto& id = wanted->subjects.front();
+      const auto& progress = core.progress();
+      show_progress(fmt::format("restart {} ({} of {}) ...", printable(id), progress.switched, progress.steps.size()));
+      outcome =
+          registry.call("POST", {"servers", id, "restart"}, parameters).map([&](const auto& one) { report.add(one); });
+    } else if (wanted->what == rollout::action::read_output) {
+      outcome = fail(errc::conflict, "{}", wanted->message);
+    }
+    if (!wanted || (restarts && outcome)) {
+      grid.update(registry, registry.call("GET", {"servers"}).value_or(json::array{}).as_array());
+    }
+    if (wanted) core.handle_outcome(wanted->ticket, outcome);
   }
-  return {};
+  for (const auto& id : core.progress().left_out) report.leave_out(id, "is left out");
+  return core.outcome()->completed;
 }
 
 /// Returns nothing if no master has begun the restart.
@@ -160,10 +155,16 @@ std::optional<result<void>> restart_by_master(const command_line& line, const ap
 
 result<int> restart_servers(const command_line& line, const api_client& registry, const json::array& selected) {
   restart_report report{line};
-  const auto servers = plan_restart(line, node_states(registry), selected, report);
-  if (!servers) return report.finish(fail(servers.error()), selected.size());
-  const auto outcome = restart_by_master(line, registry, field(servers->front(), "application"), report);
-  return report.finish(outcome ? *outcome : restart_one_by_one(line, registry, *servers, report), selected.size());
+  restart_view grid;
+  grid.update(registry, selected);
+  std::vector<std::string> ids;
+  for (const auto& server : selected) ids.push_back(field(server, "id"));
+  const auto planned = rollout::plan(
+      {.kind = catalog::rollout_kind::restart, .allows_down_nodes = has_key(line.parameters, "allow-down")}, ids, grid);
+  const auto accepted = planned ? report_plan(line, *planned, grid, report) : fail(planned.error());
+  if (!accepted) return report.finish(accepted, ids.size());
+  const auto outcome = restart_by_master(line, registry, planned->applications.front(), report);
+  return report.finish(outcome ? *outcome : restart_by_command(line, registry, *planned, grid, report), ids.size());
 }
 
 }  // namespace muster::apps::operate

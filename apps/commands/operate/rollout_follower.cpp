@@ -27,13 +27,15 @@ void warn_of_left_out(const std::string& program, const json::value& update) {
 
 }  // namespace
 
+bool all_run(const result<json::value>& replicas, std::string_view release) {
+  const auto is_new = [&](const json::value& one) { return registry::is_at_least(field(one, "version"), release); };
+  return replicas && std::ranges::all_of(replicas->as_array(), is_new);
+}
+
 std::string new_rollout_id(const result<json::value>& replicas) {
   const auto is_master = [](const json::value& one) { return field(one, "role") == "master"; };
-  const auto is_new = [](const json::value& one) {
-    return registry::is_at_least(field(one, "version"), registry::release_with_rollout_log);
-  };
   if (!replicas || std::ranges::none_of(replicas->as_array(), is_master)) return {};
-  return std::ranges::all_of(replicas->as_array(), is_new) ? os::random_uuid().str() : "";
+  return all_run(replicas, registry::release_with_rollout_log) ? os::random_uuid().str() : "";
 }
 
 result<void> rollout_follower::await(const std::function<result<void>()>& request) {
@@ -78,6 +80,9 @@ result<void> rollout_follower::follow(const error& refusal) {
       master.reset();
     }
     std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because it polls another process
+  }
+  if (const auto reason = field(record_, "waiting"); !reason.empty()) {
+    return fail(errc::outcome_unknown, "the rollout is unfinished: {}", printable(reason));
   }
   return fail(
       errc::outcome_unknown,

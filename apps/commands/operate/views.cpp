@@ -72,11 +72,13 @@ std::string rollouts_view(const json::value& status) {
 std::string rollout_text(const json::value& rollout) {
   const auto running = field(rollout, "running");
   std::string state = "unfinished";  // a replica of 0.2.0 does not say whether it runs
-  if (running == "false") state = "interrupted";
+  const auto reason = field(rollout, "waiting");
+  if (running == "false") state = reason.empty() ? "interrupted" : "waiting";
   if (running == "true") state = field(rollout, "failure").empty() ? "running" : "going back";
   if (const auto user = field(rollout, "begun_by"); !user.empty()) state += ", begun by " + user;
-  return fmt::format("{}; {} of {} servers {}", state, field(rollout, "switched"), field(rollout, "total"),
-                     field(rollout, "kind") == "restart" ? "are restarted" : "have the new descriptor");
+  return fmt::format("{}; {} of {} servers {}{}", state, field(rollout, "switched"), field(rollout, "total"),
+                     field(rollout, "kind") == "restart" ? "are restarted" : "have the new descriptor",
+                     reason.empty() ? "" : "; " + reason);
 }
 
 std::string left_out_text(const json::value& rollout) { return printable(cell_of(rollout, "left_out").text); }

@@ -17,6 +17,7 @@
 #include "apps/commands/run/survey.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/name_resolver.hpp"
 
@@ -164,10 +165,23 @@ result<void> report_copies(const config::deploy_program& command, const starting
   return fail(errc::conflict, "the change is stored, but the nodes of all copies are down or drained");
 }
 
+/// A command that only scales leaves the stored strategy alone.
+bool sets_strategy(const config::deploy_program& command) { return command.keeps || !command.command.empty(); }
+
+bool changes_strategy(const config::deploy_program& command, const grid_survey& found) {
+  return sets_strategy(command) && strategy_for(command, found) != found.strategy;
+}
+
 void report_changes(const config::deploy_program& command, const starting_point& start, deployment_report& report) {
   const auto& deployed = start.found.deployed;
-  const auto changes = changes_of_program(deployed.value_or(program_application{command.name}), start.wanted,
-                                          /*shows_values=*/command.is_dry_run);
+  auto changes = changes_of_program(deployed.value_or(program_application{command.name}), start.wanted,
+                                    /*shows_values=*/command.is_dry_run);
+  if (changes_strategy(command, start.found) && start.found.stores_strategies) {
+    const auto more = changes_of_strategy(start.found.strategy, strategy_for(command, start.found));
+    changes.insert(changes.end(), more.begin(), more.end());
+  } else if (changes_strategy(command, start.found)) {
+    print_warning("muster run", "the update strategy is not stored, because a replica is older than 0.7.0");
+  }
   report.fields["changes"] = changes;
   if (!changes.empty() && (deployed || command.is_dry_run)) {
     report.say("{} {}:\n{}", command.name, command.is_dry_run ? "would change" : "changes", app::changes_text(changes));
@@ -185,9 +199,13 @@ void report_changes(const config::deploy_program& command, const starting_point&
 }
 
 operate::pairs policy_of(const config::deploy_program& command, const grid_survey& found) {
-  operate::pairs policy{{found.deployed ? "rolling" : "wait", "true"}};
-  if (found.deployed && !command.delay.empty()) policy.emplace_back("delay", command.delay);
-  if (!command.stable_time.empty()) policy.emplace_back("stable", command.stable_time);
+  const auto strategy = strategy_for(command, found);
+  const bool stores_strategy = sets_strategy(command) && found.stores_strategies;
+  const bool rolls = found.deployed || stores_strategy;  // for a new application, that means only to wait
+  operate::pairs policy{{rolls ? "rolling" : "wait", "true"}};
+  if (rolls) policy.emplace_back("delay", to_duration_text(strategy.delay));
+  if (strategy.stable_time != duration{}) policy.emplace_back("stable", to_duration_text(strategy.stable_time));
+  if (stores_strategy) policy.emplace_back("strategy", strategy.starts_first ? "start-first" : "stop-first");
   if (command.allows_down_nodes) policy.emplace_back("allow-down", "true");
   if (!found.tag.empty()) policy.emplace_back("if-tag", found.tag);
   return policy;
@@ -225,12 +243,18 @@ result<void> deploy(const config::deploy_program& command, const program_templat
   const auto& before = start->found.deployed;
   deployment_report report{command.writes_json, {{"name", wanted.name}, {"copies", wanted.copies.size()}}};
   report_changes(command, *start, report);
+  if (before && keeps_other_directory(command, program, before->program)) {
+    print_warning("muster run", printable(fmt::format("--keep runs the program in its previous working directory '{}'; "
+                                                      "name the right one with --dir, as in `--dir .`",
+                                                      before->program.pwd)));
+  }
   if (command.is_dry_run) {
     print_result(report.writes_json, report.fields, /*text=*/"");
     return {};
   }
   const auto deployed = send_descriptor(command, *start);
-  const bool is_unchanged = deployed.value_or(false);
+  const bool is_unchanged =
+      deployed.value_or(false) && !(start->found.stores_strategies && changes_strategy(command, start->found));
   report.fields.insert({{"passing", 0}, {"asleep", 0}, {"away", 0}, {"changed", !is_unchanged}});
   auto outcome = deployed.and_then([&](bool) { return report_copies(command, *start, report); });
   if (deployed && before && before->copies.size() != wanted.copies.size()) {

@@ -1,7 +1,9 @@
 #include "apps/commands/run/kept_options.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
+#include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 
@@ -93,8 +95,24 @@ result<config::deploy_program> with_kept_options(config::deploy_program line, co
   line.tags = merge_tags(old.tags, line.tags);
   line.restarts_failing |= old.restarts_failing;
   line.is_on_demand |= old.is_on_demand;
-  line.starts_first |= found.was_started_first && line.port == 0;
+  line.starts_first |= strategy_for(line, found).starts_first && line.port == 0;
   return line;
+}
+
+catalog::update_strategy strategy_for(const config::deploy_program& line, const grid_survey& found) {
+  const auto base = line.keeps ? found.strategy : catalog::update_strategy{};
+  return {.starts_first = line.starts_first || (base.starts_first && !line.stops_first),
+          .delay = parse_duration(line.delay).value_or(base.delay),
+          .stable_time = parse_duration(line.stable_time).value_or(base.stable_time)};
+}
+
+bool keeps_other_directory(const config::deploy_program& line, const program_template& typed,
+                           const program_template& deployed) {
+  if (!line.keeps || line.command.empty() || !line.directory.empty()) return false;
+  const auto is_inside = [&](const std::string& path) { return path.starts_with(deployed.pwd + '/'); };
+  std::error_code ignored;
+  if (typed.pwd != deployed.pwd) return !std::filesystem::equivalent(typed.pwd, deployed.pwd, ignored);
+  return is_inside(deployed.exe) && typed.exe.starts_with('/') && !is_inside(typed.exe);
 }
 
 }  // namespace muster::apps

@@ -1,5 +1,6 @@
 #include "apps/commands/run/program_change.hpp"
 
+#include "muster/base/duration_text.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 
 namespace muster::apps {
@@ -28,7 +29,17 @@ json::object settings_of(const program_application& application) {
   return out;
 }
 
+json::object settings_of(const catalog::update_strategy& strategy) {
+  return {{"update order", strategy.starts_first ? "start-first" : "stop-first"},
+          {"update delay", to_duration_text(strategy.delay)},
+          {"stable time", to_duration_text(strategy.stable_time)}};
+}
+
 }  // namespace
+
+json::array changes_of_strategy(const catalog::update_strategy& before, const catalog::update_strategy& after) {
+  return api::changes_between(settings_of(before), settings_of(after));
+}
 
 json::array changes_of_program(const program_application& before, const program_application& after, bool shows_values) {
   auto changes = api::changes_between(settings_of(before), settings_of(after));

@@ -3,6 +3,7 @@
 #include <boost/json/array.hpp>
 
 #include "apps/commands/run/program_descriptor.hpp"
+#include "muster/grid/catalog/update_strategy.hpp"
 
 namespace muster::apps {
 
@@ -10,5 +11,7 @@ namespace muster::apps {
 /// `shows_values` is set, they are `(hidden)`.
 [[nodiscard]] boost::json::array changes_of_program(const program_application& before, const program_application& after,
                                                     bool shows_values);
+[[nodiscard]] boost::json::array changes_of_strategy(const catalog::update_strategy& before,
+                                                     const catalog::update_strategy& after);
 
 }  // namespace muster::apps

@@ -178,7 +178,7 @@ result<void> check_only_scales(const config::deploy_program& wanted) {
   if (wanted.keeps) return {};
   const auto texts = wanted.check + wanted.grace + wanted.directory + wanted.user + wanted.stop_signal +
                      wanted.stop_timeout + wanted.environment_file;
-  const bool has_flag = wanted.restarts_failing || wanted.starts_first || wanted.is_on_demand;
+  const bool has_flag = wanted.restarts_failing || wanted.starts_first || wanted.stops_first || wanted.is_on_demand;
   if (texts.empty() && !has_flag && wanted.port == 0 && wanted.environment.empty() && wanted.tags.empty()) return {};
   return fail(errc::invalid_argument,
               "only --copies, --on and the options of the update work without the program, which must follow `--`; or "

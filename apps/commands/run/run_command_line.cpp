@@ -97,10 +97,14 @@ void add_health_options(verb_parser& verb, deploy_program& out) {
 
 void add_update_options(verb_parser& verb, deploy_program& out) {
   verb.add_flag("--keep", out.keeps,
-                "Change only what this line names. --env and --tag add to the deployed ones. A program replaces the "
-                "deployed one with all its arguments.");
+                "Change only the options that you give, and keep all others, also --dir and the update strategy. --env "
+                "and --tag add to the deployed ones. A program replaces the deployed one with all its arguments.");
   verb.add_flag("--start-first", out.starts_first,
                 "In an update, start the new copies before the old ones stop. It excludes --port.");
+  verb.add_flag(
+          "--stop-first", out.stops_first,
+          "In an update, restart one copy after the other. That is the default, unless --keep keeps --start-first.")
+      ->excludes("--start-first");
   verb.add_value("--delay", "TIME", out.delay,
                  "How long a copy is out of DNS before an update stops it, up to 24h. Default: 1s.")
       ->check(check_delay);

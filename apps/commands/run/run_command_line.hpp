@@ -35,6 +35,7 @@ struct deploy_program {
   std::string stop_timeout{};
   bool restarts_failing{false};
   bool starts_first{false};
+  bool stops_first{false};
   bool is_on_demand{false};
   bool allows_down_nodes{false};
   bool is_dry_run{false};

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "muster/base/ascii.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/grid/registry/release.hpp"
 
 namespace muster::apps {
@@ -42,19 +44,15 @@ result<void> read_deployed(const operate::api_client& grid, const std::string& n
                 name);
   }
   found.tag = field(*application, "tag");
-  found.was_started_first = field(*application, "started_first") == "true";
+  found.strategy.starts_first = field(*application, "started_first") == "true";
+  if (const auto* strategy = application->as_object().if_contains("strategy")) {
+    found.strategy.delay = parse_duration(field(*strategy, "delay")).value_or(found.strategy.delay);
+    found.strategy.stable_time = parse_duration(field(*strategy, "stable")).value_or(duration{});
+  }
   auto tally = count_copies(grid, *found.deployed).value_or(copies_tally{});
   found.serving = std::move(tally.passing);
   found.serving.merge(tally.asleep);
   return {};
-}
-
-/// The request may pass through any of the replicas that serve.
-bool takes_tags(const operate::api_client& grid) {
-  const auto replicas = grid.call("GET", {"replicas"});
-  return replicas && std::ranges::all_of(replicas->as_array(), [](const boost::json::value& replica) {
-           return registry::is_at_least(field(replica, "version"), registry::release_with_versions);
-         });
 }
 
 /// Empty unless the node is known to be too old for the program.
@@ -100,7 +98,12 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
                            field(node, "version"), /*is_away=*/field(node, "state") != "up"});
   }
   if (const auto read = *exists ? read_deployed(grid, name, found) : result<void>{}; !read) return fail(read.error());
-  if (!takes_tags(grid)) found.tag.clear();
+  // The request may pass through any of the replicas that serve. Only the master knows the version of a missing one.
+  const auto replicas = grid.call("GET", {"replicas"});
+  if (!operate::all_run(replicas, registry::release_with_versions)) found.tag.clear();
+  found.stores_strategies =
+      operate::all_run(replicas, registry::release_with_strategies) ||
+      operate::all_run(grid.call("GET", {"replicas"}, {{"at", "master"}}), registry::release_with_strategies);
   return found;
 }
 

@@ -7,6 +7,7 @@
 
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/run/program_descriptor.hpp"
+#include "muster/grid/catalog/update_strategy.hpp"
 
 namespace muster::apps {
 
@@ -17,7 +18,8 @@ struct grid_survey {
   std::set<int> serving{};  ///< the numbers of the deployed copies that pass, or sleep
   /// For the parameter `if-tag`. Empty if a replica is too old for that.
   std::string tag{};
-  bool was_started_first{false};  ///< by its last update
+  catalog::update_strategy strategy{};
+  bool stores_strategies{false};  ///< all replicas are new enough for that
 };
 
 [[nodiscard]] result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name);

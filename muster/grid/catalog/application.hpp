@@ -21,14 +21,16 @@ using version_history = std::vector<std::shared_ptr<const former_version>>;
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
               std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key,
-              std::shared_ptr<const catalog::rollout> in_rollout = nullptr, version_history in_history = {})
+              std::shared_ptr<const catalog::rollout> in_rollout = nullptr, version_history in_history = {},
+              std::optional<update_strategy> in_strategy = {})
       : name{std::move(in_name)},
         info{std::move(in_info)},
         expanded{std::move(in_expanded)},
         owned{expanded},
         row_key{in_row_key},
         rollout{std::move(in_rollout)},
-        history{std::move(in_history)} {}
+        history{std::move(in_history)},
+        strategy{in_strategy} {}
   application(const application& other, std::shared_ptr<const descriptor::contents> owned_contents)
       : name{other.name},
         info{other.info},
@@ -36,7 +38,8 @@ struct application final : counted<application> {
         owned{std::move(owned_contents)},
         row_key{other.row_key},
         rollout{other.rollout},
-        history{other.history} {}
+        history{other.history},
+        strategy{other.strategy} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
 
@@ -49,6 +52,7 @@ struct application final : counted<application> {
   std::uint64_t row_key;
   std::shared_ptr<const catalog::rollout> rollout;  ///< usually null; `expanded` includes what it has switched
   version_history history;
+  std::optional<update_strategy> strategy;  ///< as it is stored; `strategy_of` gives the one in effect
 };
 
 }  // namespace muster::catalog

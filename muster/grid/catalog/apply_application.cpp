@@ -22,11 +22,12 @@ namespace {
 
 [[nodiscard]] ref<application> make_application(ref<interned> name,
                                                 std::shared_ptr<const IceGrid::ApplicationInfo> info,
-                                                std::uint64_t row_key, version_history history = {},
+                                                std::uint64_t row_key, std::optional<update_strategy> strategy,
+                                                version_history history = {},
                                                 std::shared_ptr<const rollout> rolling = nullptr) {
   auto contents = std::make_shared<const descriptor::contents>(expand_during(info->descriptor, rolling.get()));
   return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key,
-                                          std::move(rolling), std::move(history)}};
+                                          std::move(rolling), std::move(history), strategy}};
 }
 
 /// Validates an application, and checks that it does not conflict with the state. If the state has an earlier version
@@ -58,7 +59,7 @@ result<ref<application>> build_added_application(const state& current, const add
   info->updateUser = proposed.edit.user;
   info->revision = 1;
   info->descriptor = *proposed.descriptor;
-  return make_application(interned::make(name), std::move(info), serial);
+  return make_application(interned::make(name), std::move(info), serial, proposed.strategy);
 }
 
 result<ref<application>> build_synced_application(const state& current, const sync_application& proposed,
@@ -75,14 +76,17 @@ result<ref<application>> build_synced_application(const state& current, const sy
       // Unsigned arithmetic avoids undefined behaviour if the revision ever overflows.
       .revision = static_cast<std::int32_t>(static_cast<std::uint32_t>(old_info.revision) + 1U),
       .descriptor = *proposed.descriptor});
-  return make_application(before->name, std::move(info), before->row_key, history_after(*before, proposed, serial));
+  return make_application(before->name, std::move(info), before->row_key,
+                          proposed.strategy ? proposed.strategy : before->strategy,
+                          history_after(*before, proposed, serial));
 }
 
 result<ref<application>> build_rolled_application(const state& current, std::string_view name,
                                                   std::shared_ptr<const rollout> rolling) {
   const auto* before = current.find_application(name);
   if (before == nullptr) return unknown_application(name);
-  return make_application(before->name, before->info, before->row_key, before->history, std::move(rolling));
+  return make_application(before->name, before->info, before->row_key, before->strategy, before->history,
+                          std::move(rolling));
 }
 
 result<sync_application> as_sync_application(const state& current, const update_application& proposed,

@@ -65,6 +65,7 @@ struct add_application {
   std::string uuid;
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
+  std::optional<update_strategy> strategy{};
 };
 
 /// Replaces the whole descriptor of an application (`Admin::syncApplication`).
@@ -73,6 +74,8 @@ struct sync_application {
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
   /// The application keeps its versions from now on. The master sets this when all replicas can store them.
   bool begins_history{false};
+  /// Without it, the application keeps its strategy. With it, the change is encoded as if it `begins_history`.
+  std::optional<update_strategy> strategy{};
 };
 
 /// Applies differences to the application's current descriptor (`Admin::updateApplication`). The master writes the
@@ -112,6 +115,8 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
 /// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do, or if the
 /// change can succeed only after one that needed such a version.
 [[nodiscard]] std::string_view version_needed_for(const change& change);
+/// Takes the update strategy out of a change, for replicas before 0.7.0.
+void omit_strategy(change& change);
 
 /// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second
 /// is the kind of change.

@@ -35,6 +35,8 @@ enum class kind : std::uint8_t {
   update_with_history = 17,
   set_rollout_with_record = 18,
   record_rollout = 19,
+  add_with_strategy = 20,
+  sync_with_strategy = 21,
 };
 
 class change_writer {
@@ -70,15 +72,18 @@ class change_writer {
     out_.string(proposed.id);
   }
   void operator()(const add_application& proposed) {
-    begin(kind::add_application);
+    begin(proposed.strategy ? kind::add_with_strategy : kind::add_application);
     out_.string(proposed.uuid);
     write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.descriptor));
+    if (proposed.strategy) write_strategy(out_, *proposed.strategy);
   }
   void operator()(const sync_application& proposed) {
-    begin(proposed.begins_history ? kind::sync_with_history : kind::sync_application);
+    const auto without_strategy = proposed.begins_history ? kind::sync_with_history : kind::sync_application;
+    begin(proposed.strategy ? kind::sync_with_strategy : without_strategy);
     write(proposed.edit);
     out_.blob(descriptor::encode(*proposed.descriptor));
+    if (proposed.strategy) write_strategy(out_, *proposed.strategy);
   }
   void operator()(const update_application& proposed) {
     begin(proposed.begins_history ? kind::update_with_history : kind::update_application);
@@ -138,6 +143,7 @@ class change_reader {
     const auto time_ms = static_cast<std::int64_t>(in_.u64());
     return {time_ms, string()};
   }
+  [[nodiscard]] update_strategy strategy() { return read_strategy(in_); }
   [[nodiscard]] encoded_proxy proxy() { return value_or_default(encoded_proxy::read(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const rollout> rolling() { return value_or_default(decode_rollout(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const rollout_record> record() {
@@ -194,6 +200,9 @@ class change_reader {
     case kind::remove_token: return remove_token{in.string()};
     case kind::sync_with_history: return sync_application{in.edit(), in.application(), /*begins_history=*/true};
     case kind::update_with_history: return update_application{in.edit(), in.update(), /*begins_history=*/true};
+    case kind::add_with_strategy: return add_application{in.string(), in.edit(), in.application(), in.strategy()};
+    case kind::sync_with_strategy:
+      return sync_application{in.edit(), in.application(), /*begins_history=*/true, in.strategy()};
   }
   return std::nullopt;
 }
@@ -223,7 +232,19 @@ result<change> decode(byte_view input) {
   return std::move(*decoded);
 }
 
+void omit_strategy(change& proposed) {
+  if (auto* added = std::get_if<add_application>(&proposed)) added->strategy.reset();
+  if (auto* synced = std::get_if<sync_application>(&proposed)) synced->strategy.reset();
+  if (auto* rolled = std::get_if<set_rollout>(&proposed); rolled != nullptr && rolled->rollout->strategy) {
+    auto plain = std::make_shared<rollout>(*rolled->rollout);
+    plain->strategy.reset();
+    rolled->rollout = std::move(plain);
+  }
+}
+
 std::string_view version_needed_for(const change& proposed) {
+  if (const auto* added = std::get_if<add_application>(&proposed)) return added->strategy ? "0.7" : "";
+  if (const auto* synced = std::get_if<sync_application>(&proposed)) return synced->strategy ? "0.7" : "";
   if (std::holds_alternative<put_token>(proposed)) return "0.3";
   if (const auto* services = std::get_if<change_services>(&proposed)) {
     if (needs_second_format(services->edit)) return "0.3";
@@ -234,6 +255,7 @@ std::string_view version_needed_for(const change& proposed) {
   }
   if (std::holds_alternative<record_rollout>(proposed)) return "0.6";
   if (const auto* rolled = std::get_if<set_rollout>(&proposed)) {
+    if (rolled->rollout->strategy) return "0.7";
     if (rolled->record) return "0.6";
     return rolled->rollout->stable_time != duration{} ? "0.5" : "0.2";
   }

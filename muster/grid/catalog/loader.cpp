@@ -53,7 +53,7 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
     case table::objects: return add_object_row(state_, key, value);
     case table::adapters: return add_adapter_row(state_, key, value);
     case table::applications:
-      return read_application_row(value).map([&](const auto& info) { applications_.emplace_back(key, info); });
+      return read_application_row(value).map([&](const auto& found) { applications_.emplace_back(key, found); });
     case table::rollouts: return decode_rollout(value).map([&](const auto& rolling) { rollouts_[key] = rolling; });
     case table::instances: return add_instance_row(services, key, value);
     case table::withdrawals:
@@ -90,7 +90,8 @@ result<state> loader::finish() {
   // application defines the same id.
   std::vector<ref<application>> expanded;
   std::set<std::string_view> names;
-  for (const auto& [key, info] : applications_) {
+  for (const auto& [key, stored] : applications_) {
+    const auto& [info, strategy] = stored;
     const auto& name = info->descriptor.name;
     if (!names.insert(name).second) {
       return fail(errc::corrupt, "table {}, key {}: application `{}' already exists",
@@ -100,7 +101,8 @@ result<state> loader::finish() {
     auto contents = std::make_shared<const descriptor::contents>(expand_during(info->descriptor, rolling.get()));
     auto& history = histories_[key];
     std::ranges::sort(history, {}, &former_version::number);
-    expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key, rolling, history});
+    expanded.emplace_back(
+        new application{interned::make(name), info, std::move(contents), key, rolling, history, strategy});
   }
   state_editor{state_}.put_applications(std::move(expanded));
   applications_.clear();

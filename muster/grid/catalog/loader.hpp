@@ -9,6 +9,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/row.hpp"
+#include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/state.hpp"
 
 namespace muster::catalog {
@@ -29,7 +30,7 @@ class loader {
   [[nodiscard]] result<void> add_to(table target, std::uint64_t key, byte_view value);
 
   state state_;
-  std::vector<std::pair<std::uint64_t, std::shared_ptr<const IceGrid::ApplicationInfo>>> applications_;
+  std::vector<std::pair<std::uint64_t, application_row>> applications_;
   std::map<std::uint64_t, std::shared_ptr<const rollout>> rollouts_;
   std::map<std::uint64_t, version_history> histories_;  ///< like `rollouts_`, by the key of the application
 };

@@ -5,6 +5,7 @@
 #include <IceGrid/AdminTypes.h>
 
 #include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/versions.hpp"
 
@@ -26,14 +27,37 @@ IceGrid::ApplicationDescriptor source_of_copies(const application& stored, std::
   return stored.info->descriptor;
 }
 
-}  // namespace
-
 bool was_started_first(const application& stored) {
   const auto& current = stored.info->descriptor;
   if (!descriptor::has_copies(current) || count_copies(current) == 0) return false;
   const auto previous = descriptor_of(stored, versions_of(stored).back().number - 1);
   return previous && count_copies(*previous) != 0 &&
          descriptor::has_second_ids(*previous) != descriptor::has_second_ids(current);
+}
+
+}  // namespace
+
+update_strategy strategy_of(const application& stored) {
+  return stored.strategy ? *stored.strategy : update_strategy{.starts_first = was_started_first(stored)};
+}
+
+bool is_implied(const update_strategy& strategy, const application* stored,
+                const IceGrid::ApplicationDescriptor& target) {
+  if (strategy != update_strategy{}) return false;
+  return stored == nullptr ||
+         (!stored->strategy && !was_started_first(*stored) &&
+          descriptor::has_second_ids(stored->info->descriptor) == descriptor::has_second_ids(target));
+}
+
+void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted) {
+  const auto& current = stored.info->descriptor;
+  if (!descriptor::has_copies(current) || !descriptor::has_copies(wanted)) return;
+  const bool has_second_ids = descriptor::has_second_ids(current);
+  descriptor::set_second_ids(wanted, has_second_ids);
+  if (!starts_first || descriptor::needs_free_port(wanted)) return;
+  const auto servers =
+      descriptor::difference_of(descriptor::expand_application(current), descriptor::expand_application(wanted));
+  if (!servers.restarted.empty() || !servers.changed.empty()) descriptor::set_second_ids(wanted, !has_second_ids);
 }
 
 result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application& stored, std::uint64_t number,
@@ -49,9 +73,8 @@ result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application
   if (!has_copies) return earlier;
   if (descriptor::encode(descriptor::with_copies_of(current, *earlier)) == descriptor::encode(current)) return current;
 
-  const bool changes_ids = can_start_first && starts_first.value_or(was_started_first(stored));
   auto out = descriptor::with_copies_of(source_of_copies(stored, number), *std::move(earlier));
-  descriptor::set_second_ids(out, descriptor::has_second_ids(current) != changes_ids);
+  choose_ids(stored, starts_first.value_or(strategy_of(stored).starts_first), out);
   return out;
 }
 

@@ -16,6 +16,7 @@ namespace {
 constexpr std::uint8_t first_rollout_format = 1;
 /// It is written only for a rollout that has a stable time.
 constexpr std::uint8_t rollout_format_with_stable_time = 2;
+constexpr std::uint8_t rollout_format_with_strategy = 3;
 
 /// Maps each id and object to the server or group that has it, both as a message names them.
 std::map<std::string, std::string> holders_in(const descriptor::contents& contents) {
@@ -37,13 +38,15 @@ std::map<std::string, std::string> holders_in(const descriptor::contents& conten
 
 bytes encode(const rollout& value) {
   byte_writer out;
-  const bool has_stable_time = value.stable_time != duration{};
-  out.u8(has_stable_time ? rollout_format_with_stable_time : first_rollout_format);
+  auto format = value.stable_time != duration{} ? rollout_format_with_stable_time : first_rollout_format;
+  if (value.strategy) format = rollout_format_with_strategy;
+  out.u8(format);
   out.blob(descriptor::encode(*value.target));
   out.u64(static_cast<std::uint64_t>(value.delay.count()));
   out.u64(value.switched);
   out.string(value.failure);
-  if (has_stable_time) out.u64(static_cast<std::uint64_t>(value.stable_time.count()));
+  if (format >= rollout_format_with_stable_time) out.u64(static_cast<std::uint64_t>(value.stable_time.count()));
+  if (value.strategy) write_strategy(out, *value.strategy);
   for (const auto& step : value.steps) {
     out.string(step.server);
     out.u8(step.was_running ? 1 : 0);
@@ -54,9 +57,9 @@ bytes encode(const rollout& value) {
 result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
   byte_reader in{input};
   const auto format = in.u8();
-  if (!in.failed() && format != first_rollout_format && format != rollout_format_with_stable_time) {
+  if (!in.failed() && (format < first_rollout_format || format > rollout_format_with_strategy)) {
     return fail(errc::incompatible, "a rollout has format {}, but this program knows only those up to {}", format,
-                rollout_format_with_stable_time);
+                rollout_format_with_strategy);
   }
   auto target = descriptor::decode_application(in.blob());
   if (!target) return fail(target.error());
@@ -64,7 +67,8 @@ result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
               .delay = duration{static_cast<duration::rep>(in.u64())},
               .switched = in.u64(),
               .failure = std::string{in.string()}};
-  if (format == rollout_format_with_stable_time) out.stable_time = duration{static_cast<duration::rep>(in.u64())};
+  if (format >= rollout_format_with_stable_time) out.stable_time = duration{static_cast<duration::rep>(in.u64())};
+  if (format == rollout_format_with_strategy) out.strategy = read_strategy(in);
   while (!in.failed() && !in.at_end()) out.steps.push_back({std::string{in.string()}, in.u8() != 0});
   if (auto finished = in.finish("a rollout"); !finished) return fail(finished.error());
   if (out.switched > out.steps.size()) return fail(errc::corrupt, "a rollout is past its last server");

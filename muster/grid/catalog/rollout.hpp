@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/descriptor/contents.hpp"
+#include "muster/grid/catalog/update_strategy.hpp"
 
 namespace muster::catalog {
 
@@ -23,8 +25,9 @@ struct rollout {
   duration delay{};                                                ///< from a member's withdrawal to its stop
   std::vector<step> steps{};                                       ///< the added and changed servers
   std::size_t switched{0};                                         ///< the first so many of `steps`
-  std::string failure{};   ///< why the rollout is being undone; empty while it goes forward
-  duration stable_time{};  ///< how long each switched server must keep passing
+  std::string failure{};                      ///< why the rollout is being undone; empty while it goes forward
+  duration stable_time{};                     ///< how long each switched server must keep passing
+  std::optional<update_strategy> strategy{};  ///< if set, the application gets it together with `target`
 };
 
 /// The first byte is the version of the format.

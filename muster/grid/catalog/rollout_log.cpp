@@ -72,6 +72,32 @@ const rollout_record* open_update_of(const rollout_log& log, std::string_view ap
   return last != nullptr && !last->has_ended() ? last : nullptr;
 }
 
+std::optional<rollout_record> unfinished_record(const rollout_log& log, const application& stored) {
+  if (!stored.rollout) {
+    for (const auto& [record, key] : in_order(log)) {
+      if (record->is_restart() && !record->has_ended() && record->concerns(stored.id())) return *record;
+    }
+    return std::nullopt;
+  }
+  if (const auto* open = open_update_of(log, stored.id())) return *open;
+  const auto& update = *stored.rollout;
+  rollout_record out{.applications = {update.target->name},
+                     .revision = stored.info->revision,
+                     .delay = update.delay,
+                     .stable_time = update.stable_time,
+                     .switched = update.switched,
+                     .failure = update.failure};
+  for (const auto& step : update.steps) out.steps.push_back({step.server, step.was_running});
+  return out;
+}
+
+std::shared_ptr<const rollout> with_progress(const rollout& update, const rollout_record& record) {
+  rollout out{update.target, record.delay, /*steps=*/{}, record.switched, record.failure, record.stable_time};
+  out.strategy = update.strategy;
+  for (const auto& step : record.steps) out.steps.push_back({step.server, step.was_running});
+  return std::make_shared<const rollout>(std::move(out));
+}
+
 void put_record(rollout_log& log, std::shared_ptr<const rollout_record> record, std::uint64_t serial,
                 std::vector<row>& rows) {
   const auto* known = log.get(record->id);

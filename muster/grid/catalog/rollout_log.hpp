@@ -74,6 +74,10 @@ inline constexpr std::size_t ended_rollouts_max = 100;
 [[nodiscard]] const rollout_record* last_update_of(const rollout_log& log, std::string_view application);
 /// The record of the application's `rollout`. Null if that has none, because a replica was older than 0.6.0.
 [[nodiscard]] const rollout_record* open_update_of(const rollout_log& log, std::string_view application);
+/// The application's unfinished update, even if that has no stored record, or else a running restart of its servers.
+[[nodiscard]] std::optional<rollout_record> unfinished_record(const rollout_log& log, const application& stored);
+/// The target and the strategy of `update`, with the progress of `record`.
+[[nodiscard]] std::shared_ptr<const rollout> with_progress(const rollout& update, const rollout_record& record);
 
 void put_record(rollout_log& log, std::shared_ptr<const rollout_record> record, std::uint64_t serial,
                 std::vector<row>& rows);

@@ -10,6 +10,7 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::uint8_t row_version = 1;
+constexpr std::uint8_t application_version_with_strategy = 2;
 
 [[nodiscard]] row make_row(table target_table, std::uint64_t key, byte_writer&& value) {
   return {static_cast<std::uint8_t>(target_table), key, std::move(value).take()};
@@ -44,8 +45,9 @@ row row_of(const adapter& record) {
 
 row row_of(const application& record) {
   byte_writer value;
-  value.u8(row_version);
+  value.u8(record.strategy ? application_version_with_strategy : row_version);
   value.blob(descriptor::encode(*record.info));
+  if (record.strategy) write_strategy(value, *record.strategy);
   return make_row(table::applications, record.row_key, std::move(value));
 }
 
@@ -85,15 +87,17 @@ result<adapter_row> read_adapter_row(byte_view value) {
   return decoded;
 }
 
-result<std::shared_ptr<const IceGrid::ApplicationInfo>> read_application_row(byte_view value) {
+result<application_row> read_application_row(byte_view value) {
   constexpr std::string_view subject = "the row of an application";
   byte_reader reader{value};
-  if (auto checked = check_version(reader, subject); !checked) return fail(checked.error());
+  const bool has_strategy = !value.empty() && value.front() == application_version_with_strategy;
+  if (auto checked = check_version(reader, subject); !checked && !has_strategy) return fail(checked.error());
   const auto encoded = reader.blob();
+  const auto strategy = has_strategy ? std::optional{read_strategy(reader)} : std::nullopt;
   if (auto finished = reader.finish(subject); !finished) return fail(finished.error());
   auto info = descriptor::decode_application_info(encoded);
   if (!info) return fail(info.error());
-  return std::make_shared<const IceGrid::ApplicationInfo>(std::move(*info));
+  return application_row{std::make_shared<const IceGrid::ApplicationInfo>(std::move(*info)), strategy};
 }
 
 }  // namespace muster::catalog

@@ -16,7 +16,7 @@ namespace muster::catalog {
 ///
 ///     object        1, type, proxy
 ///     adapter       1, id, replica group, proxy
-///     application   1, IceGrid::ApplicationInfo
+///     application   1, IceGrid::ApplicationInfo; or 2, the same, and its update strategy
 ///     rollout       1, target, delay, switched, failure, and the steps up to the end
 ///
 /// Strings and byte sequences are preceded by their length in LEB128. An object that an application's descriptor
@@ -30,7 +30,12 @@ namespace muster::catalog {
 /// The row that erases a record.
 [[nodiscard]] row erasure_row(table target_table, std::uint64_t key);
 
-/// The decoded values of rows. The members point into the encoded bytes.
+struct application_row {
+  std::shared_ptr<const IceGrid::ApplicationInfo> info;
+  std::optional<update_strategy> strategy;
+};
+
+/// The decoded values of other rows. The members point into the encoded bytes.
 struct object_row {
   std::string_view type;
   byte_view proxy;  ///< known to be well formed
@@ -43,6 +48,6 @@ struct adapter_row {
 /// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for an unknown version.
 [[nodiscard]] result<object_row> read_object_row(byte_view value);
 [[nodiscard]] result<adapter_row> read_adapter_row(byte_view value);
-[[nodiscard]] result<std::shared_ptr<const IceGrid::ApplicationInfo>> read_application_row(byte_view value);
+[[nodiscard]] result<application_row> read_application_row(byte_view value);
 
 }  // namespace muster::catalog

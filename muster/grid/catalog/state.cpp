@@ -25,7 +25,7 @@ namespace {
 [[nodiscard]] bool same(const application& left, const application& right) {
   const auto rollout_of = [](const application& record) { return record.rollout ? encode(*record.rollout) : bytes{}; };
   const auto row_of_version = [](const auto& version) { return row_of(*version); };
-  return left.row_key == right.row_key && rollout_of(left) == rollout_of(right) &&
+  return left.row_key == right.row_key && rollout_of(left) == rollout_of(right) && left.strategy == right.strategy &&
          std::ranges::equal(left.history, right.history, {}, row_of_version, row_of_version) &&
          left.owned->problems == right.owned->problems &&
          (left.info == right.info || descriptor::encode(*left.info) == descriptor::encode(*right.info));

@@ -8,6 +8,7 @@
 #include "muster/grid/catalog/descriptor/copies.hpp"
 #include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/catalog/loader.hpp"
+#include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
 #include "tests/support/golden.hpp"
 
@@ -104,6 +105,40 @@ TEST_F(application_history, it_keeps_ten_versions_within_a_size_and_goes_with_it
   EXPECT_THAT(versions(), ElementsAre("14 cid", "16 cid"));
   make(remove_application{"web"});
   EXPECT_TRUE(stored_.empty());
+}
+
+TEST_F(application_history, a_stored_strategy_outlasts_changes_without_one_and_makes_no_version) {
+  const update_strategy strategy{true, duration{4}, duration{5}};
+  make(sync_application{.edit = {}, .descriptor = program("first"), .strategy = strategy});
+  deploy("bob", program("second"));
+  make(set_rollout{std::make_shared<rollout>(rollout{.target = program("broken"), .strategy = update_strategy{}})});
+  make(remove_rollout{"web"});
+  EXPECT_THAT(versions(), ElementsAre("1 ann", "2 bob"));
+  EXPECT_EQ(strategy_of(web()), strategy);
+  EXPECT_TRUE(descriptor::has_second_ids(descriptor_for_rollback(web(), 1, std::nullopt).value()));
+  EXPECT_FALSE(descriptor::has_second_ids(descriptor_for_rollback(web(), 1, /*starts_first=*/false).value()));
+}
+
+TEST_F(application_history, without_a_stored_strategy_it_starts_first_if_its_last_update_did) {
+  const auto second = program("second");
+  EXPECT_TRUE(is_implied({}, &web(), *second));
+  choose_ids(web(), /*starts_first=*/true, *second);
+  EXPECT_FALSE(is_implied({}, &web(), *second));
+  deploy("bob", second);
+  EXPECT_TRUE(strategy_of(web()).starts_first);
+}
+
+TEST(update_strategies, have_their_golden_bytes_and_can_be_omitted_for_older_replicas) {
+  const auto file = tests::golden("strategies-1");
+  EXPECT_EQ(std::get<add_application>(decode(file.at("add_with_strategy")).value()).strategy,
+            (update_strategy{true, duration{4}, duration{5}}));
+  for (const auto& [name, encoded] : file) {
+    auto decoded = decode(encoded).value();
+    EXPECT_EQ(encode(decoded), encoded) << name;
+    EXPECT_EQ(version_needed_for(decoded), "0.7") << name;
+    omit_strategy(decoded);
+    EXPECT_LT(version_needed_for(decoded), "0.7") << name;
+  }
 }
 
 TEST(versions_and_stable_times, have_their_golden_bytes) {

@@ -31,6 +31,13 @@ std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store&
   return out;
 }
 
+/// A plan with the default paths of a server's output, including the journal of a program without Ice.
+shared_plan plan_of_output(const std::string& server, const configuration& node_settings) {
+  descriptor::server_plan plan{.id = server};
+  plan.communicators.emplace_back().properties.push_back({"Muster.Ice", "0"});
+  return std::make_shared<descriptor::server_plan>(configure(std::move(plan), node_settings));
+}
+
 event awaiting_plan(const std::string& server) {
   return event{severity::warning, "server_awaits_replica"}
       .with("server", server)
@@ -229,8 +236,16 @@ void node::execute(const node_protocol::register_adapter& command, const caller&
 }
 
 void node::execute(const node_protocol::inspect& command, const caller& requester) {
-  if (!command.server.empty()) return execute<node_protocol::inspect>(command, requester);
-  shared_.effects.inspections.push_back({requester.link, requester.request, command.content});
+  inspection_job job{requester.link, requester.request, command.content};
+  if (!command.server.empty()) {
+    const auto found = servers_.find(command.server);
+    job.is_removed = found == servers_.end() || !found->second.life_cycle.is_assigned();
+    if (!job.is_removed || !std::holds_alternative<node_protocol::file_read>(command.content)) {
+      return execute<node_protocol::inspect>(command, requester);
+    }
+    job.server = plan_of_output(command.server, shared_.settings.server_configuration);
+  }
+  shared_.effects.inspections.push_back(std::move(job));
 }
 
 void node::handle_inspected(outgoing reply, instant now) {

@@ -87,6 +87,7 @@ struct inspection_job {
   node_protocol::inspection content;
   shared_plan server{};              ///< null to inspect the node itself
   catalog::encoded_proxy process{};  ///< the process object, for a call to a server's facet
+  bool is_removed{false};            ///< the node no longer has the server, so `server` only names its output files
 };
 
 /// Connects to a replica. The driver answers with `node::handle_connected` or `node::handle_closed`.

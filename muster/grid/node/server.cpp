@@ -93,6 +93,7 @@ void server::advance() {
   if (is_start_requested_) {
     if (const auto allowed = may_start(); !allowed) fail_start(allowed.error());
   }
+  if (state() == server_state::deactivating || state() == server_state::activating) proof_.note_restart();
   proof_.advance(proof_.is_pending() ? proof_verdict() : std::nullopt, is_assigned());
   if (step_ == step::none && state() != server_state::deactivating) take_next_step();
 }
@@ -357,7 +358,7 @@ void server::become_inactive() {
     shared_.answer(held->requester, fail(errc::not_found, "the process of server '{}' has ended", effects_.id));
   }
   history_.adapters = std::move(run_->registered.ever_seen);
-  history_.deactivation_timeout = run_->deactivation_timeout;
+  if (state() == server_state::deactivating) proof_.note_restart();
   run_->set_state(server_state::inactive);
   run_.reset();
   for (const auto& requester : std::exchange(stop_waiters_, {})) shared_.answer(requester, {});

@@ -115,7 +115,6 @@ class server {
     std::uint32_t starts{0};
     std::string start_warning{};
     node_protocol::unplanned_ends ends{};
-    duration deactivation_timeout{};
     std::set<std::string> adapters{};  ///< all that the last process has registered
     /// An adapter's registration may arrive after its process has ended. So until this time, an inactive server refuses
     /// to register an adapter that is not in `adapters`.

@@ -193,7 +193,7 @@ void server::handle(const node_protocol::register_process& command, const caller
 
 void server::handle(const node_protocol::withdraw_server& command, const caller& requester) {
   const auto delay = is_running() ? std::clamp<duration>(command.delay, {}, std::chrono::hours{24}) : duration{};
-  proof_.withdraw(requester, delay, run_ ? run_->deactivation_timeout : history_.deactivation_timeout);
+  proof_.withdraw(requester, delay);
 }
 
 void server::handle(const node_protocol::prove_server& /*command*/, const caller& requester) {

@@ -11,9 +11,17 @@ constexpr duration withdrawal_margin = std::chrono::seconds{10};
 
 }  // namespace
 
-void server_proof::withdraw(const caller& requester, duration delay, duration stop_timeout) {
+void server_proof::withdraw(const caller& requester, duration delay) {
+  if (delay == duration{}) {  // it cuts the earlier delays short, so that a proof can end the withdrawal
+    for (const auto& [time, earlier] : std::exchange(withdrawal_waiters_, {})) shared_.answer(earlier, {});
+    withdrawn_until_ = {};
+  }
   withdrawal_waiters_.emplace(shared_.now + delay, requester);
-  withdrawn_until_ = std::max(withdrawn_until_, shared_.now + delay + stop_timeout + withdrawal_margin);
+  withdrawn_until_ = std::max(withdrawn_until_, shared_.now + delay + withdrawal_margin);
+}
+
+void server_proof::note_restart() {
+  if (is_withdrawn_) withdrawn_until_ = std::max(withdrawn_until_, shared_.now + withdrawal_margin);
 }
 
 void server_proof::prove(const caller& requester) {

@@ -10,9 +10,11 @@ class server_proof {
  public:
   explicit server_proof(context& shared) : shared_{shared} {}
 
-  /// The caller is answered after `delay`. The withdrawal also covers the time that the process may take to stop.
-  void withdraw(const caller& requester, duration delay, duration stop_timeout);
+  /// The caller is answered after `delay`. The withdrawal ends soon afterwards, unless the process is stopped.
+  void withdraw(const caller& requester, duration delay);
   void prove(const caller& requester);
+  /// Call it while a process stops or starts, and when it has stopped. That keeps a withdrawn server withdrawn.
+  void note_restart();
   void note_failure() noexcept { has_failed_ = true; }
   /// Answers the callers that are due. `verdict` ends the proof; it must be empty unless that `is_pending`.
   void advance(const std::optional<result<void>>& verdict, bool is_assigned);

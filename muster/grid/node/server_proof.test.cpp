@@ -20,6 +20,29 @@ TEST(a_withdrawal, is_answered_after_its_delay_and_ends_by_itself) {
   EXPECT_FALSE(tested.reported().condition.is_withdrawn);
 }
 
+TEST(a_withdrawal, does_not_hide_a_healthy_server_for_its_whole_stop_timeout) {
+  test_node tested;
+  tested.run_server(test_plan());
+  (void)tested.ask(node_protocol::withdraw_server{"s", 5s});
+  tested.advance_time(15s);
+  EXPECT_FALSE(tested.reported().condition.is_withdrawn);
+}
+
+TEST(a_withdrawal, lasts_until_ten_seconds_after_a_slow_stop) {
+  test_node tested;
+  auto plan = test_plan();
+  plan.deactivation_timeout_s = 60;
+  tested.run_server(plan);
+  (void)tested.ask(node_protocol::withdraw_server{"s", 0s});
+  (void)tested.ask(node_protocol::stop_server{"s"});
+  for (int round = 0; round < 5; ++round) tested.advance_time(5s);
+  tested.end_process(0);
+  tested.advance_time(9s);
+  EXPECT_TRUE(tested.reported().condition.is_withdrawn);
+  tested.advance_time(1s);
+  EXPECT_FALSE(tested.reported().condition.is_withdrawn);
+}
+
 TEST(a_proof, starts_the_server_and_keeps_it_withdrawn_until_it_has_been_active_for_a_second) {
   test_node tested;
   tested.assign(test_plan());

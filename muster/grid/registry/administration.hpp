@@ -14,7 +14,7 @@
 #include "muster/grid/registry/admin_result.hpp"
 #include "muster/grid/registry/change_queue.hpp"
 #include "muster/grid/registry/requester.hpp"
-#include "muster/grid/registry/rollout_requests.hpp"
+#include "muster/grid/registry/rollout_keeper.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/registry/update_policy.hpp"
 
@@ -30,6 +30,7 @@ enum class process_kind : std::uint8_t { server, node, replica };
 struct process_name {
   process_kind kind{};
   std::string name;
+  std::string node{};  ///< for the files of a server that is no longer deployed: where it has run
 };
 
 /// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
@@ -96,7 +97,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
-  [[nodiscard]] rollout_requests& rollouts() noexcept { return rollouts_; }
+  [[nodiscard]] rollout_keeper& rollouts() noexcept { return rollouts_; }
 
   /// On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
@@ -160,9 +161,8 @@ class administration : public std::enable_shared_from_this<administration> {
                  admin_answer<node_protocol::file_chunk> answer) const;
 
  private:
-  friend class rolling_update;
+  friend class rollout_driver;
   friend class rollout_keeper;
-  friend class rollout_requests;
 
   struct application_request {
     requester caller;
@@ -203,7 +203,7 @@ class administration : public std::enable_shared_from_this<administration> {
   const ports ports_;
   change_queue queue_;           ///< belongs to the strand
   change_queue token_removals_;  ///< likewise
-  rollout_requests rollouts_{*this};
+  rollout_keeper rollouts_{*this, ports_.service};
 };
 
 }  // namespace muster::registry

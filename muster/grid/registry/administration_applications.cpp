@@ -118,17 +118,19 @@ catalog::edit_stamp administration::make_edit_stamp(const requester& caller) con
 
 void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application,
                                      const update_policy& policy, done answer) {
-  const catalog::add_application change{ports_.make_uuid(), make_edit_stamp(caller), share(std::move(application))};
+  catalog::add_application change{ports_.make_uuid(), make_edit_stamp(caller), share(std::move(application))};
+  change.strategy = policy.strategy_to_store(/*stored=*/nullptr, *change.descriptor);
   change_application(caller, change.descriptor->name, change, policy, std::move(answer));
 }
 
 void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
                                       const update_policy& policy, done answer) {
-  const catalog::sync_application change{make_edit_stamp(caller), share(std::move(application))};
+  const catalog::sync_application change{
+      .edit = make_edit_stamp(caller), .descriptor = share(std::move(application)), .strategy = policy.strategy};
   if (!policy.rolling_delay) {
     return change_application(caller, change.descriptor->name, change, policy, std::move(answer));
   }
-  rollouts_.update(caller, change.descriptor, policy, std::move(answer));
+  rollouts_.update(caller, change.descriptor, policy, answer);
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,

@@ -54,7 +54,7 @@ void administration::read_file(const process_name& process, node_protocol::file_
 
 void administration::inspect(const process_name& process, node_protocol::inspection request,
                              admin_answer<node_protocol::inspection_result> answer) const {
-  const auto host = host_of(process);
+  const auto host = host_of(process.node.empty() ? process : process_name{process_kind::node, process.node});
   if (!host) return answer(tl::unexpected{host.error()});
   if (process.kind == process_kind::replica) {
     auto on_reply = [name = *host,

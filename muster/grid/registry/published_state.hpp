@@ -26,6 +26,9 @@ struct database_past {
   bool is_just_restored{false};  ///< see `replica::is_just_restored`
   bool awaits_role{false};       ///< it was restored, and has since been neither a master's nor caught up with one
   bool awaits_founding{false};   ///< see `replica::awaits_founding`
+  /// Since this process started, it has neither begun a term nor served together with another replica. With an arbiter,
+  /// each master begins a term.
+  bool is_unconfirmed{false};
 };
 
 /// The replicas that serve clients now. This replica is listed even if it does not serve yet. The master comes first if
@@ -86,6 +89,11 @@ struct published_state {
   /// It is stalled, and another master has taken over.
   [[nodiscard]] bool is_stuck() const noexcept {
     return is_stalled && role == replication::role::slave && phase == replication::phase::stepped_down;
+  }
+
+  /// This master has restarted, and has not heard from its slaves since. One of them may have been promoted meanwhile.
+  [[nodiscard]] bool may_have_been_replaced() const noexcept {
+    return accepts_changes && past.is_unconfirmed && members->size() > 1;
   }
 
   /// What clients find. Administrators see only `view`.

@@ -100,6 +100,9 @@ void publisher::republish() {
   state->past.is_just_restored = replica.is_just_restored();
   state->past.awaits_role = replica.has_database() && !replica.meta().last_role;
   state->past.awaits_founding = replica.awaits_founding();
+  const auto last = current();
+  state->past.is_unconfirmed =
+      !last || (last->past.is_unconfirmed && last->term == state->term && replicas_->replicas.size() <= 1);
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
   // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
@@ -232,7 +235,8 @@ std::vector<problems::replica_view> publisher::replica_views() const {
        // A slave with a full disk has left its master, which is no sign that the master is gone.
        .lacks_master = state->master_name.empty() &&
                        !(state->role == replication::role::slave && driver_.replica().has_storage_trouble()),
-       .trouble = driver_.replica().trouble()}};
+       .trouble = driver_.replica().trouble(),
+       .may_have_been_replaced = state->may_have_been_replaced()}};
   for (const auto& replica : replicas_->replicas) {
     if (replica.published.name == name_) continue;
     views.push_back(

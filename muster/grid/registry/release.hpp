@@ -11,6 +11,7 @@ inline constexpr std::string_view release_with_versions = "0.5";
 inline constexpr std::string_view release_with_rollout_log = "0.6";
 inline constexpr std::string_view release_with_environment_files = "0.5";
 inline constexpr std::string_view release_with_named_ports = "0.6";
+inline constexpr std::string_view release_with_strategies = "0.7";
 
 /// Whether the version that a process has announced is the release `needed`, such as "0.3", or a later one. Release
 /// 0.1.0 announces none.

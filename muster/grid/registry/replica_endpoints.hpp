@@ -35,6 +35,8 @@ struct replica_endpoints {
   trust::revocations revoked{};                   ///< releases before 0.5.0 send none
   /// The first of `diverged_tail_files::find_undecided`. Releases before 0.6.0 send none.
   std::string undecided_tail{};
+  /// Of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
+  std::vector<std::string> rollout_ids{};
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

@@ -3,8 +3,12 @@
 #include <algorithm>
 
 #include "muster/base/ascii.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/registry/release.hpp"
+#include "muster/grid/registry/rollout_driver.hpp"
 
 namespace muster::registry {
 namespace {
@@ -23,82 +27,135 @@ result<void> check_new_id(const published_state& state, const std::string& id) {
   return fail(errc::already_exists, "there is a rollout '{}' already", id);
 }
 
+rollout::record record_for(const update_policy& policy, catalog::rollout_kind kind) {
+  return {.id = policy.rollout_id,
+          .kind = kind,
+          .allows_down_nodes = policy.allows_down_nodes,
+          .delay = policy.rolling_delay.value(),
+          .stable_time = policy.stable_time};
+}
+
+/// Refuses what a plain sync would refuse.
+result<rollout::record> plan_update(const service& replica, const rollout_keeper::shared_descriptor& target,
+                                    const update_policy& policy) {
+  const auto state = replica.current();
+  auto after = state->view.state;
+  std::vector<catalog::row> rows;
+  const auto applied =
+      catalog::apply(after, catalog::sync_application{/*edit=*/{}, target}, state->serial.value() + 1, rows);
+  if (!applied) return fail(applied.error());
+  const auto& before = *state->view.state.find_application(target->name);
+  const auto& new_contents = *after.find_application(target->name)->owned;
+  if (auto checked = catalog::check_can_roll(*before.owned, new_contents); !checked) return fail(checked.error());
+
+  auto record = record_for(policy, policy.rollout_kind);
+  record.applications = {target->name};
+  record.revision = before.info->revision;
+  const auto difference = descriptor::difference_of(*before.owned, new_contents);
+  auto ids = difference.added;
+  ids.insert(ids.end(), difference.restarted.begin(), difference.restarted.end());
+  ids.insert(ids.end(), difference.changed.begin(), difference.changed.end());
+  return rollout::plan(std::move(record), ids, rollout_view{replica, target.get()});
+}
+
 }  // namespace
 
 // --- Operators ---
 
-void rollout_keeper::begin_update(const requester& caller, const rollout_plan::shared_descriptor& target,
-                                  const update_policy& policy, const done& answer) {
-  const auto state = replica_.current();
-  const auto& name = target->name;
-  const auto* application = state->view.state.find_application(name);
-  const auto driver = driver_for(name);
-  if (application != nullptr && (application->rollout || (driver && !driver->record().is_restart()))) {
-    return refuse_after_barrier(
-        {errc::conflict,
-         fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)},
-        answer);
-  }
-  auto plan =
-      policy.check_tag(name, application).and_then([&] { return rollout_plan::for_update(*state, target, policy); });
-  // A sync that changes no server still tells whether they serve.
-  const update_policy only_waits{.waits = plan && plan->record.steps.empty(),
-                                 .allows_down_nodes = policy.allows_down_nodes};
-  begin(caller, std::move(plan), owner_.with_wait(name, only_waits, answer));
+void rollout_keeper::post_change(const done& answer, std::function<void()> work) {
+  if (const auto allowed = owner_.may_change(); !allowed) return answer(refuse(allowed.error()));
+  replica_.sessions().strand().post([this, keep_alive = owner_.shared_from_this(), answer, work = std::move(work)] {
+    is_closed_ ? answer(refuse({errc::unavailable, "the master is shutting down"})) : work();
+  });
 }
 
-void rollout_keeper::begin_restart(const requester& caller, const std::vector<std::string>& servers,
-                                   const update_policy& policy, const done& answer) {
-  const auto make_plan = [&] { return rollout_plan::for_restart(*replica_.current(), servers, policy); };
-  begin(caller, replica_.check_all_run(release_with_rollout_log).and_then(make_plan), answer);
+void rollout_keeper::update(const requester& caller, const shared_descriptor& target, const update_policy& policy,
+                            const done& answer) {
+  post_change(answer, [=, this] {
+    const auto state = replica_.current();
+    const auto& name = target->name;
+    const auto* application = state->view.state.find_application(name);
+    const auto driver = driver_for(name);
+    if (driver && driver->core().is_ending()) {  // the caller may have seen that its record has ended
+      const auto retry = [=, this](const auto&) { update(caller, target, policy, answer); };
+      return driver->join(caller, rollout::goal::complete, retry);
+    }
+    if (application != nullptr && (application->rollout || (driver && !driver->record().is_restart()))) {
+      return refuse_after_barrier(
+          {errc::conflict,
+           fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)},
+          answer);
+    }
+    auto planned = policy.check_tag(name, application).and_then([&] { return plan_update(replica_, target, policy); });
+    // A sync that changes no server still tells whether they serve.
+    const update_policy only_waits{.waits = planned && planned->steps.empty(),
+                                   .allows_down_nodes = policy.allows_down_nodes};
+    begin(caller, std::move(planned), {.target = target, .strategy = policy.strategy_to_store(application, *target)},
+          owner_.with_wait(name, only_waits, answer));
+  });
 }
 
-void rollout_keeper::begin(const requester& caller, result<rollout_plan> plan, const done& answer) {
-  if (!plan) return refuse_after_barrier(plan.error(), answer);
+void rollout_keeper::restart(const requester& caller, const std::vector<std::string>& servers,
+                             const update_policy& policy, const done& answer) {
+  post_change(answer, [=, this] {
+    const rollout_view grid{replica_, /*target=*/nullptr};
+    const auto plan = [&] { return rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid); };
+    begin(caller, replica_.check_all_run(release_with_rollout_log).and_then(plan), /*update=*/{}, answer);
+  });
+}
+
+void rollout_keeper::begin(const requester& caller, result<rollout::record> planned, catalog::rollout update,
+                           const done& answer) {
+  if (!planned) return refuse_after_barrier(planned.error(), answer);
   if (drivers_.size() >= driven_rollouts_max) {
     return answer(refuse({errc::limit_exceeded, fmt::format("{} rollouts are running already", driven_rollouts_max)}));
   }
-  if (const auto& id = plan->record.id; !id.empty()) {
-    const bool is_driven = std::ranges::any_of(drivers(), [&](const auto& one) { return one->record().id == id; });
+  if (const auto& id = planned->id; !id.empty()) {
     const auto usable =
-        is_driven ? fail(errc::already_exists, "rollout '{}' is running", id) : check_new_id(*replica_.current(), id);
+        drives(id) ? fail(errc::already_exists, "rollout '{}' is running", id) : check_new_id(*replica_.current(), id);
     if (!usable) return answer(refuse(usable.error()));
   }
-  sign(plan->record, caller);
-  const auto driver = add(caller, *std::move(plan));
-  driver->join(caller, rollout_goal::complete, answer);
-  driver->begin();
+  sign(*planned, caller);
+  const auto driver = add(caller, *std::move(planned), std::move(update));
+  driver->core().begin();
+  driver->join(caller, rollout::goal::complete, answer);
 }
 
-void rollout_keeper::resume(const requester& caller, const std::string& name, rollout_goal goal, const done& answer) {
-  const auto state = replica_.current();
-  const auto* application = state->view.state.find_application(name);
-  const bool has_update = application != nullptr && application->rollout;
-  auto driver = driver_for(name);
-  if (driver && goal == rollout_goal::undo && driver->is_ending() && driver->record().failure.empty()) {
-    return driver->join(caller, rollout_goal::complete, [=, this](const auto&) { resume(caller, name, goal, answer); });
-  }
-  if (driver && !(has_update && driver->record().is_restart())) return driver->join(caller, goal, answer);
-  if (!has_update) return resume_ended(caller, name, goal, answer);
+void rollout_keeper::resume(const requester& caller, const std::string& name, rollout::goal wanted,
+                            const done& answer) {
+  post_change(answer, [=, this] {
+    using enum rollout::goal;
+    const auto state = replica_.current();
+    const auto* application = state->view.state.find_application(name);
+    const auto stored = application != nullptr && application->rollout ? *application->rollout : catalog::rollout{};
+    auto driver = driver_for(name);
+    if (driver && wanted == undo && driver->core().is_ending() &&
+        driver->core().current_direction() == rollout::direction::forward) {
+      return driver->join(caller, complete, [=, this](const auto&) { resume(caller, name, wanted, answer); });
+    }
+    if (driver && !(stored.target && driver->record().is_restart())) return driver->join(caller, wanted, answer);
 
-  auto plan = rollout_plan::stored_for(*state, *application);
-  if (goal != rollout_goal::undo && plan.record.failure.empty()) {
-    const auto checked = plan.leave_out_down_nodes(*state, goal == rollout_goal::complete_without_down_nodes);
-    if (!checked) return answer(refuse(checked.error()));
-  }
-  sign(plan.record, caller);
-  driver = add(caller, std::move(plan));
-  driver->join(caller, goal, answer);
-  driver->go_on();
+    auto record = application != nullptr ? unfinished_record(state->view.state.rollouts(), *application) : std::nullopt;
+    if (!record) return resume_ended(caller, name, wanted, answer);
+    if (wanted != undo && rollout::stored_direction(*record) == rollout::direction::forward) {
+      const auto checked = rollout::leave_out_down_nodes(*record, wanted == complete_without_down_nodes,
+                                                         rollout_view{replica_, stored.target.get()});
+      if (!checked) return answer(refuse(checked.error()));
+    }
+    sign(*record, caller);
+    driver = add(caller, *std::move(record), stored);
+    driver->core().resume();
+    driver->join(caller, wanted, answer);
+  });
 }
 
-void rollout_keeper::resume_ended(const requester& caller, const std::string& name, rollout_goal goal,
+void rollout_keeper::resume_ended(const requester& caller, const std::string& name, rollout::goal wanted,
                                   const done& answer) {
   const auto state = replica_.current();
   const auto* application = state->view.state.find_application(name);
   const auto* last = last_update_of(state->view.state.rollouts(), name);
   const bool is_complete = last != nullptr && last->stage == catalog::rollout_stage::complete;
-  const bool undoes = goal == rollout_goal::undo;
+  const bool undoes = wanted == rollout::goal::undo;
   if (application == nullptr || last == nullptr || !last->was_taken_over ||
       application->info->revision != last->revision + (is_complete ? 1 : 0)) {
     const char* advice = undoes && is_complete ? "; `muster app rollback` takes a complete one back" : "";
@@ -117,12 +174,18 @@ void rollout_keeper::resume_ended(const requester& caller, const std::string& na
   }
   auto previous = descriptor::decode_application(last->replaced);
   if (!previous) return answer(refuse(previous.error()));
-  begin_update(caller, std::make_shared<const IceGrid::ApplicationDescriptor>(*std::move(previous)),
-               {.rolling_delay = last->delay, .allows_down_nodes = true, .rollout_kind = catalog::rollout_kind::undo},
-               answer);
+  const auto strategy = application->strategy.value_or(catalog::update_strategy{.delay = last->delay});
+  if (application->strategy) catalog::choose_ids(*application, strategy.starts_first, *previous);
+  update(caller, std::make_shared<const IceGrid::ApplicationDescriptor>(*std::move(previous)),
+         {.rolling_delay = strategy.delay,
+          .stable_time = strategy.stable_time,
+          .allows_down_nodes = true,
+          .expected_tag = tag_of(application),
+          .rollout_kind = catalog::rollout_kind::undo},
+         answer);
 }
 
-void rollout_keeper::sign(catalog::rollout_record& record, const requester& caller) const {
+void rollout_keeper::sign(rollout::record& record, const requester& caller) const {
   const auto state = replica_.current();
   record.stage = catalog::rollout_stage::running;
   record.user = caller.user.substr(0, announced_user_bytes_max);
@@ -141,93 +204,109 @@ void rollout_keeper::refuse_after_barrier(error cause, const done& answer) {
 
 // --- Changes of the master ---
 
+void rollout_keeper::take_over() {
+  replica_.sessions().strand().post([this, keep_alive = owner_.shared_from_this()] { keep_watching(); });
+}
+
+void rollout_keeper::leave() {
+  replica_.sessions().strand().post([this, keep_alive = owner_.shared_from_this()] { close(); });
+}
+
 void rollout_keeper::keep_watching() {
   if (is_closed_) return;
   const auto state = replica_.current();
-  for (const auto& driver : drivers()) driver->handle_state(*state);
-  const bool is_busy = take_over(*state);
-  const auto has_news = [this, owner = owner_.weak_from_this(), is_busy, log = state->view.state.rollouts()] {
+  const bool has_running = adopt_running(*state);
+  auto deadline = next_takeover_ > replica_.sessions().strand().now() ? next_takeover_ : instant_never;
+  for (const auto& driver : std::vector{drivers_}) {
+    driver->advance();
+    deadline = std::min(deadline, driver->core().next_deadline());
+  }
+  const auto has_news = [this, owner = owner_.weak_from_this(), has_running, log = state->view.state.rollouts()] {
     const auto alive = owner.lock();
-    return !alive || is_busy || !drivers_.empty() || !replica_.current()->view.state.rollouts().is_same_as(log);
+    return !alive || has_running || !drivers_.empty() || !replica_.current()->view.state.rollouts().is_same_as(log);
   };
-  const auto deadline = next_takeover_ > replica_.sessions().strand().now() ? next_takeover_ : instant_never;
   replica_.nodes().waiters().add(has_news, deadline,
                                  [this, owner = owner_.weak_from_this()](const result<void>& waited) {
                                    if (const auto alive = owner.lock()) waited ? keep_watching() : close();
                                  });
 }
 
-bool rollout_keeper::take_over(const published_state& state) {
+bool rollout_keeper::adopt_running(const published_state& state) {
   const auto now = replica_.sessions().strand().now();
-  const bool is_able = state.accepts_changes && state.is_serving && state.is_writable() && now >= next_takeover_;
+  const bool is_able = state.accepts_changes && state.is_serving && state.is_writable() &&
+                       !state.may_have_been_replaced() && now >= next_takeover_;
   bool has_running = false;
-  for (const auto& [record, key] : in_order(state.view.state.rollouts())) {
-    if (record->stage != catalog::rollout_stage::running) continue;
+  for (const auto& [stored, key] : in_order(state.view.state.rollouts())) {
+    if (stored->stage != catalog::rollout_stage::running) continue;
     has_running = true;
-    const auto drives = [&id = record->id](const shared_driver& one) { return one->record().id == id; };
-    if (!is_able || std::ranges::any_of(drivers(), drives)) continue;
-    const auto* application = state.view.state.find_application(record->applications.front());
-    if (!record->is_restart() && (application == nullptr || !application->rollout)) continue;
-    rollout_plan plan{*record, record->is_restart() ? nullptr : application->rollout->target};
-    plan.record.was_taken_over = true;
+    if (!is_able || drives(stored->id)) continue;
+    const auto* application = state.view.state.find_application(stored->applications.front());
+    if (!stored->is_restart() && (application == nullptr || !application->rollout)) continue;
+    auto record = *stored;
+    record.was_taken_over = true;
     next_takeover_ = now + takeover_interval;
     owner_.ports_.log.write(event{severity::info, "rollout_taken_over"}
-                                .with("application", record->applications.front())
-                                .with("message", progress_text(*record)));
-    add({.user = record->user}, std::move(plan))->go_on();
+                                .with("application", record.applications.front())
+                                .with("message", progress_text(record)));
+    add({.user = record.user}, record, record.is_restart() ? catalog::rollout{} : *application->rollout)
+        ->core()
+        .resume();
   }
   return has_running;
 }
 
 void rollout_keeper::close() {
   is_closed_ = true;
-  for (const auto& driver : drivers()) driver->leave({errc::unavailable, "the master is shutting down"});
+  for (const auto& driver : std::vector{drivers_}) {
+    driver->core().abandon({errc::unavailable, "the master is shutting down"});
+    driver->advance();
+  }
 }
 
 // --- The drivers ---
 
-rollout_keeper::shared_driver rollout_keeper::add(const requester& caller, rollout_plan plan) {
-  auto driver = std::make_shared<rolling_update>(owner_, caller, std::move(plan));
-  drivers_.push_back(driver);
+rollout_keeper::shared_driver rollout_keeper::add(const requester& caller, rollout::record record,
+                                                  catalog::rollout update) {
+  drivers_.push_back(std::make_shared<rollout_driver>(owner_, caller, std::move(record), std::move(update)));
   announce();
-  return driver;
+  return drivers_.back();
 }
 
-void rollout_keeper::remove(const rolling_update& ended) {
-  std::erase_if(drivers_, [&](const auto& driver) { return driver.lock().get() == &ended; });
+bool rollout_keeper::remove(const rollout_driver& ended) {
+  if (std::erase_if(drivers_, [&](const auto& driver) { return driver.get() == &ended; }) == 0) return false;
   announce();
+  return true;
 }
 
 void rollout_keeper::announce() {
   std::vector<std::uint64_t> keys;
   std::vector<std::string> users;
-  for (const auto& driver : drivers()) {
+  std::vector<std::string> ids;
+  for (const auto& driver : drivers_) {
+    ids.push_back(driver->record().id);
     if (driver->record().is_restart()) continue;
     keys.push_back(driver->row_key());
     users.push_back(driver->record().user);
   }
-  replica_.set_driven_rollouts(std::move(keys), std::move(users));
+  replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids));
   replica_.sessions().strand().post([] {});  // the next turn sends it
 }
 
-bool rollout_keeper::may_stop_server(const rolling_update& asking, const std::string& application) const {
-  return std::ranges::none_of(drivers(), [&](const shared_driver& other) {
-    if (other.get() == &asking) return false;
-    return other->record().is_restart() ? other->is_replacing_in(application) : other->record().concerns(application);
+bool rollout_keeper::is_busy(const rollout_driver& asking, const std::string& application) const {
+  return std::ranges::any_of(drivers_, [&](const shared_driver& other) {
+    const auto& record = other->record();
+    return other.get() != &asking &&
+           (record.is_restart() ? other->core().is_replacing_in(application) : record.concerns(application));
   });
 }
 
-std::vector<rollout_keeper::shared_driver> rollout_keeper::drivers() const {
-  std::vector<shared_driver> out;
-  for (const auto& driver : drivers_) {
-    if (auto alive = driver.lock()) out.push_back(std::move(alive));
-  }
-  return out;
+bool rollout_keeper::drives(const std::string& id) const {
+  return std::ranges::any_of(drivers_, [&](const shared_driver& one) { return one->record().id == id; });
 }
 
 rollout_keeper::shared_driver rollout_keeper::driver_for(const std::string& application) const {
   shared_driver found;
-  for (const auto& driver : drivers()) {
+  for (const auto& driver : drivers_) {
     if (driver->record().concerns(application) && (!found || found->record().is_restart())) found = driver;
   }
   return found;

@@ -4,55 +4,71 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/registry/rolling_update.hpp"
+#include "muster/grid/registry/admin_result.hpp"
+#include "muster/grid/registry/requester.hpp"
+#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/update_policy.hpp"
+#include "muster/grid/rollout/effect.hpp"
 
 namespace muster::registry {
 
-/// Knows which rollouts this master drives. It gives a `rolling_update` to each new one, and to each that a former
-/// master has left running. It belongs to the strand.
+class administration;
+class rollout_driver;
+
+/// The part of an `administration` that owns the master's rollouts. It gives a `rollout_driver` to each new one, and to
+/// each that a former master has left running. Any thread may call the public functions; the rest belongs to the
+/// strand. A `policy` has a `rolling_delay`, and an answer comes when the rollout has ended.
 class rollout_keeper {
  public:
-  using done = administration::done;
+  using done = admin_answer<void>;
+  using shared_descriptor = std::shared_ptr<const IceGrid::ApplicationDescriptor>;
 
-  explicit rollout_keeper(administration& owner) : owner_{owner} {}
+  rollout_keeper(administration& owner, service& replica) : owner_{owner}, replica_{replica} {}
 
-  /// `policy` has a `rolling_delay`.
-  void begin_update(const requester& caller, const rollout_plan::shared_descriptor& target, const update_policy& policy,
-                    const done& answer);
-  void begin_restart(const requester& caller, const std::vector<std::string>& servers, const update_policy& policy,
-                     const done& answer);
-  void resume(const requester& caller, const std::string& name, rollout_goal goal, const done& answer);
-  /// Follows the replica's state from now on.
-  void keep_watching();
-  void close();
-  [[nodiscard]] bool is_closed() const noexcept { return is_closed_; }
-
-  /// Only one rollout at a time takes a server of an application down. A restart also gives way to a whole update.
-  [[nodiscard]] bool may_stop_server(const rolling_update& asking, const std::string& application) const;
-  void remove(const rolling_update& ended);
+  void update(const requester& caller, const shared_descriptor& target, const update_policy& policy,
+              const done& answer);
+  /// Restarts the enabled ones of these servers.
+  void restart(const requester& caller, const std::vector<std::string>& servers, const update_policy& policy,
+               const done& answer);
+  /// Drives an interrupted rollout on, or joins one that is running.
+  void resume(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
+  /// From now on, this replica goes on with the running rollouts whenever it becomes the master.
+  void take_over();
+  /// Leaves them to the next master. Call it before this process stops any server, which would make them fail.
+  void leave();
 
  private:
-  using shared_driver = std::shared_ptr<rolling_update>;
+  friend class rollout_driver;
+  using shared_driver = std::shared_ptr<rollout_driver>;
 
-  void begin(const requester& caller, result<rollout_plan> plan, const done& answer);
+  /// Runs `work` on the strand, unless this replica takes no changes.
+  void post_change(const done& answer, std::function<void()> work);
+  void begin(const requester& caller, result<rollout::record> planned, catalog::rollout update, const done& answer);
   /// For a `resume` or an `undo` that comes after a new master has ended the rollout by itself.
-  void resume_ended(const requester& caller, const std::string& name, rollout_goal goal, const done& answer);
-  /// Returns whether the log has a running rollout.
-  bool take_over(const published_state& state);
+  void resume_ended(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
   /// Gives the record its operator, and an id if all replicas can store it.
-  void sign(catalog::rollout_record& record, const requester& caller) const;
-  [[nodiscard]] shared_driver add(const requester& caller, rollout_plan plan);
-  void announce();
+  void sign(rollout::record& record, const requester& caller) const;
   /// For a refusal that rests on the published state; see `service::barrier`.
   void refuse_after_barrier(error cause, const done& answer);
 
-  [[nodiscard]] std::vector<shared_driver> drivers() const;
+  void keep_watching();
+  /// Returns whether the log has a running rollout.
+  bool adopt_running(const published_state& state);
+  void close();
+
+  [[nodiscard]] shared_driver add(const requester& caller, rollout::record record, catalog::rollout update);
+  /// Returns false if it was removed before.
+  bool remove(const rollout_driver& ended);
+  void announce();
+  /// Only one rollout at a time takes a server of an application down. A restart also gives way to a whole update.
+  [[nodiscard]] bool is_busy(const rollout_driver& asking, const std::string& application) const;
+  [[nodiscard]] bool drives(const std::string& id) const;
   /// The driver of the application's update, or else of a restart of its servers. Null if there is neither.
   [[nodiscard]] shared_driver driver_for(const std::string& application) const;
 
   administration& owner_;
-  service& replica_{owner_.ports_.service};
-  std::vector<std::weak_ptr<rolling_update>> drivers_;
+  service& replica_;
+  std::vector<shared_driver> drivers_;
   instant next_takeover_{instant::min()};  ///< so that a master whose changes fail does not try without pause
   bool is_closed_{false};
 };

@@ -21,11 +21,14 @@ std::string explain_failure(const published_state& state, const std::string& ser
   return found.empty() ? fmt::format("server '{}' does not serve: {}", server, cause.message) : found.front().message;
 }
 
-void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
-                          const admin_answer<void>& answer) {
-  add_last_lines(replica, server, message, [answer](const std::string& whole) {
-    answer(registry::refuse({errc::conflict, whole}));
-  });
+/// Says that the server fails its check, or has failed later than its node's time `failure_time_ms`. Otherwise empty.
+std::string failure_since(const published_state& state, const std::string& server, std::int64_t failure_time_ms) {
+  const auto* reported = state.nodes.servers.find(server);
+  if (reported == nullptr) return {};
+  const auto& condition = reported->status.condition;
+  const auto& cause =
+      condition.last_failure.time_ms > failure_time_ms ? condition.last_failure.cause : condition.check_failure;
+  return cause.empty() ? "" : fmt::format("server '{}' has failed after its update: {}", server, cause);
 }
 
 struct server_batch : std::enable_shared_from_this<server_batch> {
@@ -33,14 +36,17 @@ struct server_batch : std::enable_shared_from_this<server_batch> {
     constexpr std::size_t running_max = 256;
     for (; outcome && running < running_max && next < servers.size(); ++running) {
       step(servers[next++], [self = shared_from_this()](const admin_result<void>& stepped) {
-        if (self->outcome) self->outcome = stepped;
-        --self->running;
-        self->advance();
+        self->strand->post([self, stepped] {
+          if (self->outcome) self->outcome = stepped;
+          --self->running;
+          self->advance();
+        });
       });
     }
     if (running == 0) answer(outcome);
   }
 
+  executor* strand{};
   std::vector<std::string> servers;
   server_step step;
   admin_answer<void> answer;
@@ -97,15 +103,6 @@ bool has_failing_disk(const published_state& state, const std::string& node) {
          found->condition->daemon.has_failing_disk();
 }
 
-std::string failure_since(const published_state& state, const std::string& server, std::int64_t failure_time_ms) {
-  const auto* reported = state.nodes.servers.find(server);
-  if (reported == nullptr) return {};
-  const auto& condition = reported->status.condition;
-  const auto& cause =
-      condition.last_failure.time_ms > failure_time_ms ? condition.last_failure.cause : condition.check_failure;
-  return cause.empty() ? "" : fmt::format("server '{}' has failed after its update: {}", server, cause);
-}
-
 void check_next_start(service& replica, const descriptor::server_entry& next, const admin_answer<void>& answer) {
   const auto conclude = [&strand = replica.sessions().strand(), answer, id = next.id,
                          node = next.node](result<void> checked) {
@@ -143,19 +140,24 @@ void withdraw(service& replica, const std::string& server, duration delay, const
 }
 
 void reinstate(service& replica, const std::string& server, duration delay, const std::function<void()>& then) {
-  const auto is_withdrawn = [&replica, server] {
-    const auto state = replica.current();
-    return serves(*state, server) && state->nodes.servers.find(server)->status.condition.is_withdrawn;
-  };
-  const auto prove_and = [&replica, server](const std::function<void()>& next) {
-    prove(replica, server, /*stable_time=*/{}, [next](const auto&) { next(); });
-  };
-  if (!is_withdrawn()) {
+  if (!serves(*replica.current(), server)) {
     replica.sessions().strand().post(then);
     return;
   }
-  // A proof ends no withdrawal whose delay still runs, as that of a former master may.
-  prove_and([=, &replica] { is_withdrawn() ? withdraw(replica, server, delay, [=] { prove_and(then); }) : then(); });
+  const auto prove_or = [=, &replica](const std::function<void()>& if_still_withdrawn) {
+    prove(replica, server, /*stable_time=*/{}, [=, &replica](const auto&) {
+      const auto state = replica.current();
+      const bool is_withdrawn =
+          serves(*state, server) && state->nodes.servers.find(server)->status.condition.is_withdrawn;
+      is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
+    });
+  };
+  // A proof ends no withdrawal whose delay still runs. A node before 0.7.0 cannot cut that delay short.
+  const auto retry_later = [=, &replica] {
+    constexpr duration pause = std::chrono::seconds{1};
+    withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });
+  };
+  prove_or([=, &replica] { withdraw(replica, server, /*delay=*/{}, [=] { prove_or(retry_later); }); });
 }
 
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer) {
@@ -205,17 +207,16 @@ void observe(service& replica, const std::string& server, duration stable_time, 
                                 conclude);
 }
 
-void add_last_lines(service& replica, const std::string& server, const std::string& message,
-                    const std::function<void(const std::string&)>& then) {
-  auto& strand = replica.sessions().strand();
+void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
+                          const admin_answer<void>& answer) {
+  const auto fail_with = [&strand = replica.sessions().strand(), answer](const std::string& whole) {
+    strand.post([answer, whole] { answer(registry::refuse({errc::conflict, whole})); });
+  };
   const auto state = replica.current();
   const auto* reported = state->nodes.servers.find(server);
   const bool has_lines = problems::without_secrets(message) != message;
-  if (has_lines || reported == nullptr || is_down(*state, reported->node)) {
-    strand.post([then, message] { then(message); });
-    return;
-  }
-  const auto conclude = [=, &replica, &strand](const deployment::request_outcome& read) {
+  if (has_lines || reported == nullptr || is_down(*state, reported->node)) return fail_with(message);
+  const auto conclude = [=, &replica](const deployment::request_outcome& read) {
     const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
     std::string lines = chunk != nullptr ? chunk->text : "";
     // After a crash the next process may run already. By now the node has reported the lines of the one that ended.
@@ -224,7 +225,7 @@ void add_last_lines(service& replica, const std::string& server, const std::stri
       const auto& failure = now->status.condition.last_failure;
       if (!failure.cause.empty() && message.ends_with(failure.cause)) lines = failure.output;
     }
-    strand.post([then, whole = problems::with_output(message, lines)] { then(whole); });
+    fail_with(problems::with_output(message, lines));
   };
   const node_protocol::file_read read{node_protocol::file_kind::log, std::string{node_protocol::last_lines_log}};
   replica.nodes().send(reported->node, node_protocol::inspect{server, read}, conclude);
@@ -232,6 +233,7 @@ void add_last_lines(service& replica, const std::string& server, const std::stri
 
 void for_all_servers(std::vector<std::string> servers, server_step step, admin_answer<void> answer, executor& strand) {
   const auto batch = std::make_shared<server_batch>();
+  batch->strand = &strand;
   batch->servers = std::move(servers);
   batch->step = std::move(step);
   batch->answer = std::move(answer);

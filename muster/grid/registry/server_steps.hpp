@@ -24,9 +24,6 @@ namespace muster::registry {
 [[nodiscard]] bool is_down(const published_state& state, const std::string& node);
 /// Whether the node says so, and is new enough to keep its servers running meanwhile.
 [[nodiscard]] bool has_failing_disk(const published_state& state, const std::string& node);
-/// Says that the server fails its check, or has failed later than its node's time `failure_time_ms`. Otherwise empty.
-[[nodiscard]] std::string failure_since(const published_state& state, const std::string& server,
-                                        std::int64_t failure_time_ms);
 
 /// See `node_protocol::check_start`. `next` is what the server is to become. It succeeds at once unless the server
 /// `serves`, or if the node is too old. The error names the server, and has the node's code.
@@ -40,9 +37,9 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
 void prove(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
 /// The second part of `prove`. Call it on the strand, when the server has just passed.
 void observe(service& replica, const std::string& server, duration stable_time, const admin_answer<void>& answer);
-/// Adds the server's last lines to the message about its failure.
-void add_last_lines(service& replica, const std::string& server, const std::string& message,
-                    const std::function<void(const std::string&)>& then);
+/// Answers with this message about the server's failure, and its last lines.
+void fail_with_last_lines(service& replica, const std::string& server, const std::string& message,
+                          const admin_answer<void>& answer);
 
 using server_step = std::function<void(const std::string& server, const admin_answer<void>&)>;
 /// Takes the step for many servers at a time. After a failure it begins no more, and answers with that failure.

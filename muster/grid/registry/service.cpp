@@ -325,6 +325,7 @@ void service::propose_here(catalog::change change, change_done done) {
                      "applications cannot change during the move from IceGrid, because its nodes would delete the "
                      "servers that its registry does not know; finish the move first"));
   }
+  if (deploys(change) && !check_all_run(release_with_strategies)) catalog::omit_strategy(change);
   const auto checked = publisher_.check_all_run(std::string{catalog::version_needed_for(change)});
   if (!checked) return done(fail(checked.error()));
   if (const auto all_are_new = deploys(change) ? publisher_.check_all_run("0.3") : result<void>{}; !all_are_new) {
@@ -396,10 +397,12 @@ void service::set_condition(node_protocol::daemon_condition condition) {
   });
 }
 
-void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users) {
+void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
+                                  std::vector<std::string> ids) {
   auto endpoints = publisher_.own_endpoints();
   endpoints.driven_rollouts = std::move(row_keys);
   endpoints.rollout_users = std::move(users);
+  endpoints.rollout_ids = std::move(ids);
   announce(endpoints);
 }
 

@@ -143,7 +143,8 @@ class service {
   /// Likewise for the URL of its HTTP server.
   void set_url(std::string url);
   /// Likewise for the rollouts that this master drives, and who has begun each. Call it on the strand.
-  void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users);
+  void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
+                           std::vector<std::string> ids);
   /// See `publisher::check_all_run`. Call it on the strand.
   [[nodiscard]] result<void> check_all_run(std::string_view release) const {
     return publisher_.check_all_run(std::string{release});

@@ -2,7 +2,21 @@
 
 #include <IceGrid/AdminTypes.h>
 
+#include "muster/grid/catalog/descriptor/copies.hpp"
+#include "muster/grid/catalog/rollback.hpp"
+
 namespace muster::registry {
+
+std::optional<catalog::update_strategy> update_policy::strategy_to_store(
+    const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const {
+  auto wanted = strategy;
+  // `muster run` names the strategy, because it also rolls when it only scales.
+  if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update && !descriptor::has_copies(target)) {
+    wanted = {.delay = *rolling_delay, .stable_time = stable_time};
+  }
+  // Without a stored strategy, 0.6.0 can still read the application.
+  return wanted && catalog::is_implied(*wanted, stored, target) ? std::nullopt : wanted;
+}
 
 result<void> update_policy::check_tag(const std::string& name, const catalog::application* stored) const {
   if (!expected_tag || *expected_tag == tag_of(stored)) return {};

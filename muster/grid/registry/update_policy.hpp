@@ -25,7 +25,7 @@ struct update_policy {
   bool is_reviewed{false};
   /// An addition or a sync fails unless the affected servers that should run become active and pass their checks.
   bool waits{false};
-  /// If set, a sync is a `rolling_update` with this delay.
+  /// If set, a sync is a rollout with this delay.
   std::optional<duration> rolling_delay{};
   /// A sync fails while this master drives a rollout of the application. Otherwise it ends that rollout.
   bool spares_rollout{false};
@@ -40,7 +40,12 @@ struct update_policy {
   catalog::rollout_kind rollout_kind{};
   /// Lets the caller find its rollout at another master. If it is empty, the master chooses one.
   std::string rollout_id{};
+  /// If set, it becomes the application's strategy when the change succeeds.
+  std::optional<catalog::update_strategy> strategy{};
 
+  /// The strategy that a deployment of `target` records, if any. `stored` is null for a new application.
+  [[nodiscard]] std::optional<catalog::update_strategy> strategy_to_store(
+      const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const;
   /// Fails with `conflict` unless the application is as expected. `stored` is null if there is none.
   [[nodiscard]] result<void> check_tag(const std::string& name, const catalog::application* stored) const;
 };

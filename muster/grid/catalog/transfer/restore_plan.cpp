@@ -12,6 +12,7 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
 
 namespace muster::transfer {
@@ -21,12 +22,21 @@ using step_kind = restore_step::kind;
 using step_action = restore_step::action;
 using restore_steps = std::vector<restore_step>;
 
+/// The ids of the copies of `muster run` alternate, so they make no difference to a restore.
+IceGrid::ApplicationDescriptor with_ids_of(const catalog::application& current, IceGrid::ApplicationDescriptor other) {
+  catalog::choose_ids(current, /*starts_first=*/false, other);
+  return other;
+}
+
+bool is_or_becomes(const catalog::application& current, const IceGrid::ApplicationDescriptor& saved) {
+  const auto& latest = current.rollout ? *current.rollout->target : current.info->descriptor;
+  return descriptor::encode(with_ids_of(current, latest)) == descriptor::encode(with_ids_of(current, saved));
+}
+
 result<void> plan_application(const catalog::state& current, const catalog::application& saved, restore_steps& out) {
-  const std::shared_ptr<const IceGrid::ApplicationDescriptor> wanted{saved.info, &saved.info->descriptor};
+  const auto wanted = std::make_shared<IceGrid::ApplicationDescriptor>(saved.info->descriptor);
   const auto* const now = current.find_application(wanted->name);
-  const bool is_same =
-      now != nullptr &&
-      descriptor::encode(now->rollout ? *now->rollout->target : now->info->descriptor) == descriptor::encode(*wanted);
+  const bool is_same = now != nullptr && is_or_becomes(*now, *wanted);
   if (!is_same && !saved.owned->problems.empty()) {
     out.push_back({step_kind::application, step_action::skip, wanted->name, /*changes=*/{}});
     return {};
@@ -35,7 +45,7 @@ result<void> plan_application(const catalog::state& current, const catalog::appl
     out.push_back({step_kind::application,
                    step_action::add,
                    wanted->name,
-                   {catalog::add_application{saved.info->uuid, /*edit=*/{}, wanted}}});
+                   {catalog::add_application{saved.info->uuid, /*edit=*/{}, wanted, saved.strategy}}});
     return {};
   }
   if (now->rollout && (!is_same || !now->rollout->failure.empty())) {
@@ -44,11 +54,15 @@ result<void> plan_application(const catalog::state& current, const catalog::appl
                 wanted->name, shell_word(wanted->name));
   }
   if (is_same && !now->rollout) return {};
+  const auto present = descriptor::expand_application(now->info->descriptor);
+  auto removed = descriptor::deleted_data(now->rollout ? present : *now->owned,
+                                          descriptor::expand_application(with_ids_of(*now, *wanted)));
+  catalog::choose_ids(*now, catalog::strategy_of(*now).starts_first, *wanted);
   out.push_back({step_kind::application,
                  step_action::change,
                  wanted->name,
                  {catalog::sync_application{/*edit=*/{}, wanted}},
-                 descriptor::deleted_data(*now->owned, descriptor::expand_application(*wanted))});
+                 std::move(removed)});
   return {};
 }
 

@@ -1,6 +1,7 @@
 #include <map>
 #include <set>
 
+#include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/application_part.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
@@ -70,7 +71,20 @@ result<registry::update_policy> common_policy_of(const call& asked, bool waits, 
   policy.rollout_id = asked.parameter("rollout");
   if (rolls) policy.rolling_delay = *delay;
   if (asked.target.parameters.contains("if-tag")) policy.expected_tag = asked.parameter("if-tag");
+  if (asked.target.parameters.contains("strategy")) {
+    const auto order = asked.parameter("strategy");
+    if (!rolls || (order != "start-first" && order != "stop-first")) {
+      return fail(errc::invalid_argument, "'strategy' must be start-first or stop-first, and needs rolling=true");
+    }
+    policy.strategy = {order == "start-first", *delay, *stable_time};
+  }
   return policy;
+}
+
+json::object strategy_json(const catalog::update_strategy& strategy) {
+  return {{"order", strategy.starts_first ? "start-first" : "stop-first"},
+          {"delay", to_duration_text(strategy.delay)},
+          {"stable", to_duration_text(strategy.stable_time)}};
 }
 
 json::object summarise_application(const call& asked, const catalog::application& application) {
@@ -81,6 +95,7 @@ json::object summarise_application(const call& asked, const catalog::application
           {"updated", to_time_text(info.updateTime)},
           {"updated_by", text(info.updateUser)},
           {"servers", application.owned->servers.size()},
+          {"strategy", strategy_json(catalog::strategy_of(application))},
           {"rollout", summarise_rollout(asked, application)}};
 }
 
@@ -146,7 +161,7 @@ void describe_application(const call& asked) {
   const auto* application = *found;
   auto out = summarise_application(asked, *application);
   out["tag"] = registry::tag_of(application);
-  out["started_first"] = catalog::was_started_first(*application);
+  out["started_first"] = catalog::strategy_of(*application).starts_first;
   out["problems"] = problems_of(asked, "application");
   if (asked.sees_secrets) out["descriptor"] = application_json(application->info->descriptor, *application->owned);
   asked.answer(std::move(out));

@@ -60,7 +60,12 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
   };
   const auto add_application = [&](const catalog::add_application& one) {
     policy.restarts = registry::restarts::avoided;
+    if (one.strategy) policy.strategy = one.strategy;
     admin.add_application(caller, *one.descriptor, policy, done);
+  };
+  const auto sync = [&](const catalog::sync_application& one) {
+    if (one.strategy) policy.strategy = one.strategy;
+    admin.sync_application(caller, *one.descriptor, policy, done);
   };
   const auto change_services = [&](const catalog::change_services& one) {
     // The master finds out about health by itself.
@@ -88,7 +93,7 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
             register_adapter({one.id, /*replica_group_id=*/{}, /*proxy=*/{}, caller.address});
           },
           [&](const catalog::remove_adapter& one) { admin.remove_adapter(caller, one.id, done); }, add_application,
-          [&](const catalog::sync_application& one) { admin.sync_application(caller, *one.descriptor, policy, done); },
+          sync,
           [&](const catalog::update_application& one) { admin.update_application(caller, *one.update, policy, done); },
           [&](const catalog::remove_application& one) { admin.remove_application(caller, one.name, done); },
           // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.

@@ -6,10 +6,22 @@
 namespace muster::api {
 namespace {
 
+/// Whether the master will resume it only when it knows that it has not been replaced.
+bool awaits_slaves(const registry::published_state& state, const catalog::rollout_record& record) {
+  if (record.stage != catalog::rollout_stage::running || !state.may_have_been_replaced()) return false;
+  const auto* master = state.replicas->find(state.master_name);
+  return master == nullptr || std::ranges::count(master->rollout_ids, record.id) == 0;
+}
+
+json::value reason_to_wait(const call& asked, const catalog::rollout_record* record) {
+  if (record == nullptr || !awaits_slaves(*asked.state, *record)) return nullptr;
+  return "this master has restarted and may have been replaced, so it waits for a slave, or for `muster app resume`";
+}
+
 /// Whether a master drives it now.
 bool is_driven(const registry::published_state& state, const catalog::rollout_record& record) {
   if (record.has_ended()) return false;
-  if (record.is_restart()) return state.is_writable();
+  if (record.is_restart()) return state.is_writable() && !awaits_slaves(state, record);
   const auto* application = state.view.state.find_application(record.applications.front());
   return application != nullptr && state.user_of_running_rollout(*application).has_value();
 }
@@ -20,6 +32,7 @@ json::object summarise_record(const call& asked, const catalog::rollout_record& 
           {"total", record.steps.size()},
           {"failure", text_or_null(problems::without_secrets(record.failure))},
           {"running", is_driven(*asked.state, record)},
+          {"waiting", reason_to_wait(asked, &record)},
           {"begun_by", text_or_null(record.user)},
           {"kind", to_string(record.kind)},
           {"id", text(record.id)}};
@@ -58,6 +71,7 @@ json::value summarise_rollout(const call& asked, const catalog::application& app
       {"total", rollout.steps.size()},
       {"failure", text_or_null(problems::without_secrets(record != nullptr ? record->failure : rollout.failure))},
       {"running", user.has_value()},
+      {"waiting", reason_to_wait(asked, record)},
       {"begun_by", text_or_null(user.value_or(""))},
       {"kind", to_string(record != nullptr ? record->kind : catalog::rollout_kind::update)},
       {"id", text_or_null(record != nullptr ? record->id : "")}};
@@ -108,7 +122,7 @@ void roll_restart(const call& asked) {
 }
 
 void resume_rollout(const call& asked) {
-  using enum registry::rollout_goal;
+  using enum rollout::goal;
   const auto allows_down = asked.flag("allow-down");
   if (!allows_down) return asked.refuse(allows_down.error());
   asked.replica.administration->rollouts().resume(
@@ -116,7 +130,7 @@ void resume_rollout(const call& asked) {
 }
 
 void undo_rollout(const call& asked) {
-  asked.replica.administration->rollouts().resume(asked.caller, asked.name, registry::rollout_goal::undo,
+  asked.replica.administration->rollouts().resume(asked.caller, asked.name, rollout::goal::undo,
                                                   asked.then(list_applications));
 }
 

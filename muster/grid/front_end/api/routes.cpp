@@ -17,8 +17,8 @@ struct route {
   std::array<std::string_view, 11> parameters{};
 };
 
-constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "rolling", "delay",  "force",
-                                                      "stable",  "allow-down", "if-tag",  "rollout"};
+constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "rolling", "delay",   "force",
+                                                      "stable",  "allow-down", "if-tag",  "rollout", "strategy"};
 
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
@@ -71,7 +71,7 @@ constexpr auto routes = std::to_array<route>({
     {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
     {"GET", "/api/v1/servers", for_readers, list_servers, {"id", "node", "app", "group"}},
     {"GET", "/api/v1/servers/*", for_readers, describe_server},
-    {"GET", "/api/v1/servers/*/logs", for_admins, read_server_log, {"file", "lines", "cursor"}},
+    {"GET", "/api/v1/servers/*/logs", for_admins, read_server_log, {"file", "lines", "cursor", "node"}},
     {"POST", "/api/v1/servers/*/start", for_admins, start_server},
     {"POST", "/api/v1/servers/*/stop", for_admins, stop_server},
     {"POST", "/api/v1/servers/*/restart", for_admins, restart_server, {"delay", "stable"}},
@@ -189,6 +189,7 @@ route_needs needs_of(const request& asked, std::string_view own_replica) {
     if (target->parameters.contains(name)) needs.since = std::max<std::string_view>(needs.since, "0.5");
   }
   if (target->parameters.contains("start-first") || target->parameters.contains("rollout")) needs.since = "0.6";
+  if (target->parameters.contains("strategy")) needs.since = "0.7";
   return needs;
 }
 

@@ -118,7 +118,8 @@ void read_log(const call& asked, const node_protocol::file_read& read) {
                               {"cursor", to_cursor(chunk->next)},
                               {"at_end", chunk->is_at_end}});
   };
-  asked.replica.administration->read_file({registry::process_kind::server, asked.name}, read, std::move(on_chunk));
+  const registry::process_name server{registry::process_kind::server, asked.name, std::string{asked.parameter("node")}};
+  asked.replica.administration->read_file(server, read, std::move(on_chunk));
 }
 
 }  // namespace

@@ -104,6 +104,10 @@ void roll_back(const call& asked) {
     return asked.refuse({errc::conflict, fmt::format("going back to version {} deletes the data of {}; add --force",
                                                      planned->version, registry::join_truncated(lost, ", "))});
   }
+  // The parameters apply to this rollback only, so the application keeps its strategy.
+  const auto& strategy = policy->strategy.emplace(catalog::strategy_of(*planned->stored));
+  if (!asked.target.parameters.contains("delay")) policy->rolling_delay = strategy.delay;
+  if (!asked.target.parameters.contains("stable")) policy->stable_time = strategy.stable_time;
   policy->rollout_kind = catalog::rollout_kind::rollback;
   if (!policy->expected_tag) policy->expected_tag = registry::tag_of(planned->stored);
   asked.replica.administration->sync_application(

@@ -116,6 +116,12 @@ std::optional<account> own_account() {
   return found ? std::optional{*std::move(found)} : std::nullopt;
 }
 
+std::string owner_of_file(const std::string& path) {
+  struct stat status {};
+  return ::lstat(path.c_str(), &status) == 0 ? look_up_account(::getpwuid_r, status.st_uid).value_or(account{}).name
+                                             : "";
+}
+
 std::vector<gid_t> groups_of(const account& user) {
   std::vector<gid_t> groups(32);
   while (true) {

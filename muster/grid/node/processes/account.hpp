@@ -29,6 +29,9 @@ struct account {
 /// This process's account. Returns nothing if the user database lacks it, as in many containers. The call blocks.
 [[nodiscard]] std::optional<account> own_account();
 
+/// The name of the user who owns the file or the symbolic link. Empty if that is unknown. The call blocks.
+[[nodiscard]] std::string owner_of_file(const std::string& path);
+
 /// The groups that initgroups(3) would set. The call blocks while it queries the group database.
 [[nodiscard]] std::vector<gid_t> groups_of(const account& user);
 

@@ -4,6 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/file_chunks.hpp"
 #include "muster/grid/node/processes/file_user_guard.hpp"
 #include "muster/grid/node/processes/output_journal.hpp"
@@ -101,6 +102,19 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
   const auto scope = is_own_output && is_without_ice(plan) ? last_lines_in::both_files : last_lines_in::file;
   const auto read = [request, scope](const std::filesystem::path& path) { return read_chunk(path, request, scope); };
   post(*file, as_user_of(plan, allows_root, *file, read), done);
+}
+
+void file_reader::read_left_file(const descriptor::server_plan& plan, bool allows_root,
+                                 const node_protocol::file_read& request, const node_protocol::inspection_done& done) {
+  const auto file = check_file_name(plan.id).and_then([&] { return file_of_server(plan, request); });
+  if (!file) return done(fail(file.error()));
+  const auto read_as_owner = [allows_root, path = *file, request] {
+    const auto read = [&](const auto& same) { return read_chunk(same, request, last_lines_in::both_files); };
+    auto owner = owner_of_file(path);
+    if (!account_for(owner, allows_root)) owner.clear();  // in a rootless container, the default user is root
+    return as_user_of({.user = owner}, allows_root, path, read)();
+  };
+  post(*file, read_as_owner, done);
 }
 
 void file_reader::read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,

@@ -27,6 +27,9 @@ class file_reader {
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);
+  /// Likewise for the output that a removed server has left. Its user is the owner of the file.
+  void read_left_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
+                      const node_protocol::inspection_done& done);
   /// Likewise for `read_last_lines` of the server's journal, or without one of its standard error.
   void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
                          const node_protocol::inspection_done& done);

@@ -35,7 +35,10 @@ std::optional<listed_process> parse_process(const std::string& stat_line) {
   fields >> state >> listed.parent >> listed.group;
   for (int number = 6; number < 14; ++number) fields >> skipped;
   for (int number = 14; number < 18; ++number) {
-    if (std::uint64_t ticks = 0; fields >> ticks) listed.processor_ticks += ticks;
+    std::uint64_t ticks = 0;
+    fields >> ticks;
+    listed.processor_ticks += ticks;
+    if (number >= 16) listed.children_ticks += ticks;
   }
   fields >> skipped >> skipped;
   if (!(fields >> listed.thread_count >> skipped >> listed.start_ticks)) return std::nullopt;

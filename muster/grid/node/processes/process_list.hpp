@@ -29,6 +29,7 @@ struct listed_process {
   bool has_ended{false};            ///< it is a zombie
   std::uint64_t mark{};             ///< see process_mark.hpp; only `list_processes` reads it
   std::uint64_t processor_ticks{};  ///< with those of the children that it has waited for
+  std::uint64_t children_ticks{};   ///< their share of that
   std::uint64_t resident_pages{};
 
   [[nodiscard]] process_id id() const { return {start_ticks, pid}; }

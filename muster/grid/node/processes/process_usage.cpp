@@ -1,31 +1,112 @@
 #include "muster/grid/node/processes/process_usage.hpp"
 
-#include <map>
+#include <algorithm>
+#include <sstream>
+#include <tuple>
+#include <utility>
 
+#include <fcntl.h>
 #include <unistd.h>
 
-#include "muster/grid/node/processes/process_list.hpp"
 #include "muster/grid/node/processes/process_mark.hpp"
 
 namespace muster::os {
+namespace {
 
-node_protocol::usage_report measure_usage(node_protocol::usage_report wanted, const directory& servers) {
-  std::map<std::uint64_t, node_protocol::server_usage*> by_mark;
-  std::map<pid_t, node_protocol::server_usage*> by_pid;
-  for (auto& [id, usage] : wanted.servers) by_mark[mark_for(servers, id)] = by_pid[usage.pid] = &usage;
+constexpr const char* cpu_times_file = "cpu-times";
+constexpr std::size_t cpu_times_bytes_max = std::size_t{1} << 20U;
+
+using process_group = std::vector<listed_process>;
+
+std::uint64_t growth(std::uint64_t before, std::uint64_t after) { return after - std::min(before, after); }
+
+std::map<std::string, process_group> processes_by_server(const node_protocol::usage_report& wanted,
+                                                         const directory& servers) {
+  std::map<std::string, process_group> out;
+  std::map<std::uint64_t, process_group*> by_mark;
+  std::map<pid_t, process_group*> by_pid;
+  for (const auto& [id, usage] : wanted.servers) by_mark[mark_for(servers, id)] = by_pid[usage.pid] = &out[id];
   by_mark.erase(0);
-
-  const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-  const auto ticks_per_second = static_cast<std::uint64_t>(::sysconf(_SC_CLK_TCK));
   // Parents come before their children, which may have lost the mark.
   for (const auto& listed : list_processes()) {
-    auto*& usage = by_pid[listed.pid];
-    if (usage == nullptr) usage = by_mark.contains(listed.mark) ? by_mark[listed.mark] : by_pid[listed.parent];
-    if (usage == nullptr) continue;
-    usage->memory_bytes += listed.resident_pages * page_bytes;
-    usage->processor_ms += listed.processor_ticks * 1000 / ticks_per_second;
+    auto*& group = by_pid[listed.pid];
+    if (group == nullptr) group = by_mark.contains(listed.mark) ? by_mark[listed.mark] : by_pid[listed.parent];
+    if (group != nullptr) group->push_back(listed);
   }
+  return out;
+}
+
+/// The parent of a zombie has not got its time yet.
+void add_zombies(const cpu_counter& counter, process_group& living) {
+  auto missing = counter.processes();
+  for (const auto& one : living) missing.erase(one.id());
+  for (const auto& [id, unused] : missing) {
+    if (const auto found = read_process(id.pid); found && found->id() == id) living.push_back(*found);
+  }
+}
+
+}  // namespace
+
+void cpu_counter::update(const std::vector<listed_process>& processes) {
+  auto earlier = std::exchange(processes_, {});
+  const bool is_first = earlier.empty();
+  std::uint64_t own = 0;
+  std::uint64_t inherited = 0;
+  for (const auto& now : processes) {
+    const auto known = earlier.extract(now.id());
+    const auto before = known ? known.mapped() : listed_process{};
+    own += growth(before.processor_ticks - before.children_ticks, now.processor_ticks - now.children_ticks);
+    inherited += growth(before.children_ticks, now.children_ticks);
+    processes_.emplace(now.id(), now);
+  }
+  // The time of the exited processes is counted already, so their parents must not add it again.
+  for (const auto& [id, exited] : earlier) inherited = growth(exited.processor_ticks, inherited);
+  ticks_ = is_first ? std::max(ticks_, own + inherited) : ticks_ + own + inherited;
+}
+
+usage_meter::usage_meter(const node_directory& files) : files_{files} {
+  std::istringstream lines{files_.state.read(cpu_times_file, cpu_times_bytes_max).value_or("")};
+  for (process_id id; lines >> id.pid >> id.start_ticks;) lines >> stored_ticks_[id];
+}
+
+node_protocol::usage_report usage_meter::measure(node_protocol::usage_report wanted) {
+  const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  const auto ticks_per_second = static_cast<std::uint64_t>(::sysconf(_SC_CLK_TCK));
+  std::map<std::string, cpu_counter> counters;
+  std::map<process_id, std::uint64_t> to_store;
+  for (auto& [server, processes] : processes_by_server(wanted, files_.servers)) {
+    auto& usage = wanted.servers.at(server);
+    const auto main = read_process(usage.pid);
+    if (!main) {  // the server is ending
+      wanted.servers.erase(server);
+      continue;
+    }
+    auto& counter = counters[server] = counter_for(server, main->id());
+    add_zombies(counter, processes);
+    counter.update(processes);
+    for (const auto& one : processes) usage.memory_bytes += one.resident_pages * page_bytes;
+    usage.processor_ms = counter.ticks() * 1000 / ticks_per_second;
+    if (counter.ticks() > main->processor_ticks) to_store[main->id()] = counter.ticks();
+  }
+  counters_ = std::move(counters);
+  store(std::move(to_store));
   return wanted;
+}
+
+cpu_counter usage_meter::counter_for(const std::string& server, process_id main) const {
+  const auto known = counters_.find(server);
+  if (known != counters_.end() && known->second.processes().contains(main)) return known->second;
+  return cpu_counter{stored_ticks_.contains(main) ? stored_ticks_.at(main) : 0};
+}
+
+void usage_meter::store(std::map<process_id, std::uint64_t> ticks) {
+  if (ticks == stored_ticks_) return;
+  stored_ticks_ = std::move(ticks);
+  std::string text;
+  for (const auto& [id, total] : stored_ticks_) text += fmt::format("{} {} {}\n", id.pid, id.start_ticks, total);
+  // The file need not outlast the processes, so it is not synced.
+  const auto file = files_.state.open_file(cpu_times_file, O_WRONLY | O_CREAT | O_TRUNC);
+  if (file) std::ignore = ::write(file.get(), text.data(), text.size());
 }
 
 }  // namespace muster::os

@@ -89,6 +89,7 @@ class server_host::parts {
   [[nodiscard]] process_tools tools() { return {launcher_, processes_.reaper(), allows_root_}; }
 
   [[nodiscard]] const start_records& starts() const { return starts_; }
+  [[nodiscard]] usage_meter& meter() { return meter_; }
 
   result<void> start(const options& settings) {
     if (settings.output_bytes_max != 0 && !output_dir_.empty()) {
@@ -376,6 +377,7 @@ class server_host::parts {
   const process_records records_{node_.processes};
   start_records starts_{node_.starts};
   server_files files_{node_};
+  usage_meter meter_{node_};
   std::optional<output_limiter> limiter_;
   std::optional<output_sweeper> sweeper_;
   std::vector<grid_node::found_server> found_servers_;
@@ -418,8 +420,8 @@ void server_host::after_queued(const std::string& server, std::function<void()> 
 
 void server_host::perform(grid_node::host_action action) { parts_->perform(std::move(action)); }
 void server_host::measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done) {
-  after_queued("/usage", [&servers = files().servers, wanted = std::move(wanted), done = std::move(done)] {
-    done(measure_usage(wanted, servers));
+  after_queued("/usage", [&meter = parts_->meter(), wanted = std::move(wanted), done = std::move(done)] {
+    done(meter.measure(wanted));
   });
 }
 

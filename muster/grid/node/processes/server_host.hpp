@@ -74,7 +74,7 @@ class server_host {
   /// Calls `work` when all that is queued for the server is done. It must not block.
   void after_queued(const std::string& server, std::function<void()> work);
 
-  /// Calls `done` with the result of `measure_usage`.
+  /// Calls `done` with the result of `usage_meter::measure`.
   void measure(node_protocol::usage_report wanted, std::function<void(node_protocol::usage_report)> done);
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep

@@ -134,6 +134,9 @@ findings examine_application(const catalog::application& application, const std:
                    fmt::format("the rollout of application '{0}' is interrupted, and {1}; use `muster app resume {2}` "
                                "or `muster app undo {2}`",
                                application.id(), progress_text(*application.rollout), shell_word(application.id()))});
+    if (std::ranges::any_of(replicas, &replica_view::may_have_been_replaced)) {
+      out.back().message += ", but first make sure that no slave was promoted while this master was down";
+    }
   }
   return out;
 }

@@ -24,12 +24,13 @@ struct replica_view {
   // A replica knows these two only of itself.
   bool lacks_master{false};
   std::string trouble{};
-  std::string refusal{};            ///< why the master refuses a replica of this name
-  std::string dispute{};            ///< see `replication::disputes`
-  bool ignores_revocations{false};  ///< the grid has some, and this replica is too old for them
-  std::string undecided_tail{};     ///< see `replica_endpoints::undecided_tail`
-  std::string last_master{};        ///< for `lacks_master`; empty if it is unknown
-  bool may_ignore_copy{false};      ///< the master runs on a copied database, and no slave follows it
+  std::string refusal{};               ///< why the master refuses a replica of this name
+  std::string dispute{};               ///< see `replication::disputes`
+  bool ignores_revocations{false};     ///< the grid has some, and this replica is too old for them
+  std::string undecided_tail{};        ///< see `replica_endpoints::undecided_tail`
+  std::string last_master{};           ///< for `lacks_master`; empty if it is unknown
+  bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
+  bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);

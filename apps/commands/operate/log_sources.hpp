@@ -1,0 +1,39 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "apps/commands/operate/api_client.hpp"
+
+namespace muster::apps::operate {
+
+/// A server whose output is read.
+struct log_source {
+  std::string server;
+  std::string node{};  ///< set only if the server is no longer deployed
+
+  [[nodiscard]] result<json::value> read(const api_client& registry, pairs parameters) const;
+  /// An id of the file. Empty if the file cannot be read.
+  [[nodiscard]] std::string identify(const api_client& registry, std::string_view file) const;
+};
+
+/// Finds the servers that a failed update has added and removed again. Their nodes keep their output.
+class failed_servers {
+ public:
+  explicit failed_servers(const api_client& registry) : registry_{registry} {}
+
+  /// Those of the application's last update, if that has failed. `deployed` has its present servers.
+  [[nodiscard]] std::vector<log_source> of_application(const std::string& name, const json::array& deployed);
+  /// The one with this id, if a recorded update has had it.
+  [[nodiscard]] std::vector<log_source> with_id(const std::string& id);
+
+ private:
+  /// A record does not name nodes, so this asks them. Empty if none has the output.
+  [[nodiscard]] std::string find_node(const std::string& id, const json::array& deployed) const;
+
+  const api_client& registry_;
+  std::map<std::pair<std::string, std::string>, std::string> nodes_;  ///< by the ids of the rollout and the server
+};
+
+}  // namespace muster::apps::operate

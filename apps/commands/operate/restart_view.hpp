@@ -1,0 +1,33 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "apps/commands/operate/api_client.hpp"
+#include "muster/grid/rollout/grid_view.hpp"
+
+namespace muster::apps::operate {
+
+/// Shows a restart that the command plans or drives what a replica has last said of the servers. It has no
+/// pids, so the core repeats an open step in full, with the proof that only the route can give.
+class restart_view final : public rollout::grid_view {
+ public:
+  /// `servers` is an answer of `/api/v1/servers`.
+  void update(const api_client& registry, const json::array& servers);
+  /// As `muster nodes list` shows it, or `failing` if the node's disk fails.
+  [[nodiscard]] std::string state_of(const std::string& node) const { return field(nodes_, node); }
+
+  [[nodiscard]] rollout::server_view server(const std::string& id) const override { return servers_.at(id); }
+  [[nodiscard]] rollout::node_state node(const std::string& name) const override;
+  [[nodiscard]] std::size_t count_serving(const std::string& application) const override;
+  [[nodiscard]] bool is_member(const std::string& /*id*/) const override { return true; }
+  [[nodiscard]] bool should_run(const rollout::record::step& /*step*/) const override { return true; }
+  [[nodiscard]] bool is_busy(const std::string& /*application*/) const override { return false; }
+  [[nodiscard]] bool may_lack_steps(const rollout::record& /*progress*/) const override { return false; }
+
+ private:
+  json::value nodes_ = json::object{};
+  std::map<std::string, rollout::server_view> servers_;
+};
+
+}  // namespace muster::apps::operate

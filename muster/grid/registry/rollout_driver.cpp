@@ -1,0 +1,144 @@
+#include "muster/grid/registry/rollout_driver.hpp"
+
+#include "muster/grid/registry/server_steps.hpp"
+
+namespace muster::registry {
+
+rollout_driver::rollout_driver(administration& owner, requester caller, rollout::record progress,
+                               catalog::rollout update)
+    : owner_{owner},
+      caller_{std::move(caller)},
+      update_{std::move(update)},
+      view_{replica_, update_.target.get(),
+            [this](const std::string& application) { return owner_.rollouts().is_busy(*this, application); }},
+      core_{std::move(progress), view_.changes(), view_} {
+  if (update_.target) row_key_ = replica_.current()->view.state.find_application(update_.target->name)->row_key;
+}
+
+void rollout_driver::join(const requester& caller, rollout::goal wanted, const done& answer) {
+  waiters_.emplace_back(wanted, answer);
+  if (wanted == rollout::goal::undo) caller_ = caller;
+  core_.handle_request(wanted, caller.user);
+  advance();
+}
+
+void rollout_driver::advance() {
+  const auto self = shared_from_this();
+  const auto in_charge = check_still_in_charge(*replica_.current());
+  if (!in_charge && !core_.is_ending()) core_.abandon(in_charge.error());
+  const auto wanted = core_.poll_effect(strand_.now());
+  if (core_.outcome() && owner_.rollouts().remove(*this)) return finish(*core_.outcome());
+  if (!wanted) return;
+  // Each effect and each outcome gets a task of its own, because this call may come at the end of the strand's turn.
+  const done then = [self, owner = owner_.shared_from_this(), wanted](const admin_result<void>& outcome) {
+    self->strand_.post([self, owner, wanted, outcome] { self->conclude(*wanted, outcome); });
+  };
+  strand_.post([this, wanted, then] {
+    if (!core_.outcome()) wanted->progress ? store(*wanted, then) : perform(*wanted, then);
+  });
+}
+
+void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
+  const auto step = [this, wanted](const std::string& name, const done& next) {
+    using rollout::action;
+    const auto succeed = [next] { next({}); };
+    const auto check = [&](rollout::direction way) {
+      const auto state = replica_.current();
+      const auto* entry = view_.entry_after(*state, name, way);
+      entry != nullptr ? check_next_start(replica_, *entry, next) : succeed();
+    };
+    const auto start = [this, name, next](const admin_result<void>& stopped) {
+      stopped && !core_.outcome() ? owner_.start_server(caller_, name, accepting_conflict(next)) : next(stopped);
+    };
+    if (core_.is_superseded(wanted)) return succeed();
+    switch (wanted.what) {
+      case action::ping_nodes: return owner_.ping_node(name, [succeed](const auto&) { succeed(); });
+      case action::check_target: return check(rollout::direction::forward);
+      case action::check_previous: return check(rollout::direction::back);
+      case action::withdraw: return withdraw(replica_, name, wanted.time, succeed);
+      case action::reinstate: return reinstate(replica_, name, wanted.time, succeed);
+      case action::restart: return owner_.stop_server(caller_, name, accepting_conflict(start));
+      case action::prove: return prove(replica_, name, /*stable_time=*/{}, next);
+      case action::observe: return observe(replica_, name, wanted.time, next);
+      default: return fail_with_last_lines(replica_, name, wanted.message, next);
+    }
+  };
+  for_all_servers(wanted.subjects, step, then, strand_);
+}
+
+void rollout_driver::store(const rollout::effect& wanted, const done& then) {
+  const auto logged = std::make_shared<rollout::record>(*wanted.progress);
+  logged->term = term_.number;
+  if (wanted.what == rollout::action::store_record) {  // it changes no application, so it needs no update lock
+    return owner_.propose(caller_, catalog::record_rollout{logged}, [then](const result<replication::serial>& outcome) {
+      then(outcome ? admin_result<void>{} : refuse(outcome.error()));
+    });
+  }
+  update_policy policy;
+  catalog::change change = catalog::remove_rollout{update_.target->name};
+  if (wanted.what == rollout::action::commit_target) {
+    change = catalog::sync_application{
+        .edit = owner_.make_edit_stamp(caller_), .descriptor = update_.target, .strategy = update_.strategy};
+    policy.keeps_data = logged->kind == catalog::rollout_kind::undo;
+  } else if (wanted.what != rollout::action::drop_target) {
+    change = catalog::set_rollout{with_progress(update_, *logged), logged->id.empty() ? nullptr : logged};
+    if (wanted.what == rollout::action::review_progress) policy = {.restarts = restarts::avoided, .is_reviewed = true};
+  }
+  const auto unless_replaced = [this, change](const published_state& state) {
+    return check_still_in_charge(state).map([&] { return change; });
+  };
+  const bool has_style = policy.is_reviewed || policy.keeps_data;
+  owner_.enqueue({caller_, update_.target->name, policy,
+                  has_style ? change_queue::kind::exclusive : change_queue::kind::reads_state, unless_replaced, then});
+}
+
+void rollout_driver::conclude(const rollout::effect& performed, const admin_result<void>& outcome) {
+  if (performed.progress && !outcome && !outcome.error().is_stored) {
+    const auto state = replica_.current();
+    const auto* logged = application_in(*state) != nullptr ? state->view.state.rollouts().get(record().id) : nullptr;
+    core_.handle_refusal(performed.ticket, outcome.error().cause, logged != nullptr ? logged->content.get() : nullptr);
+  } else {
+    core_.handle_outcome(performed.ticket, outcome ? result<void>{} : fail(outcome.error().cause));
+  }
+  advance();
+}
+
+void rollout_driver::finish(rollout::ending answers) {
+  const auto state = replica_.current();
+  const auto* logged = state->view.state.rollouts().get(record().id);
+  const auto* application = application_in(*state);
+  auto& [completed, undone, is_unfinished] = answers;
+  const bool goes_on = is_unfinished && logged != nullptr && logged->content->stage == catalog::rollout_stage::running;
+  if (goes_on) {
+    completed = undone = fail(errc::outcome_unknown, "the rollout goes on when a master takes changes, and {}: {}",
+                              progress_text(*logged->content), completed.error().message);
+  } else if (is_unfinished && application != nullptr && application->rollout) {
+    completed = undone =
+        fail(completed.error().code, "the rollout is interrupted until `muster app resume` or `undo`, and {}: {}",
+             progress_text(*application->rollout), completed.error().message);
+  }
+  if (!completed && !goes_on && (record().switched != 0 || core_.current_direction() == rollout::direction::back)) {
+    owner_.ports_.log.write(event{severity::warning, "rollout_failed"}
+                                .with("application", record().applications.front())
+                                .with("message", completed.error().message));
+  }
+  for (const auto& [wanted, answer] : std::exchange(waiters_, {})) {
+    const auto& outcome = wanted == rollout::goal::undo ? undone : completed;
+    answer(outcome ? admin_result<void>{} : refuse(outcome.error()));
+  }
+}
+
+result<void> rollout_driver::check_still_in_charge(const published_state& state) const {
+  if (state.term != term_ || state.role != replication::role::master || core_.outcome()) {
+    return fail(errc::not_master, "the master has changed meanwhile");
+  }
+  if (record().is_restart() || application_in(state) != nullptr) return {};
+  return fail(errc::conflict, "another change of the application has ended the rollout");
+}
+
+const catalog::application* rollout_driver::application_in(const published_state& state) const {
+  const auto* found = update_.target ? state.view.state.find_application(update_.target->name) : nullptr;
+  return found != nullptr && found->row_key == row_key_ && found->info->revision == record().revision ? found : nullptr;
+}
+
+}  // namespace muster::registry

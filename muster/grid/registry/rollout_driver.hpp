@@ -1,0 +1,53 @@
+#pragma once
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/rollout_view.hpp"
+#include "muster/grid/rollout/machine.hpp"
+
+namespace muster::registry {
+
+/// Carries out the effects of one `rollout::machine` on the master's strand, and answers the operators who wait for it.
+class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
+ public:
+  using done = administration::done;
+
+  /// `update` gives the target and the strategy of an update, and is empty for a restart.
+  rollout_driver(administration& owner, requester caller, rollout::record progress, catalog::rollout update);
+
+  /// Call `advance` after each input.
+  [[nodiscard]] rollout::machine& core() noexcept { return core_; }
+  /// `answer` is called when the rollout has ended, or this master has stopped driving it.
+  void join(const requester& caller, rollout::goal wanted, const done& answer);
+  /// Carries out what the core wants now. Abandons the rollout if its master or its application has been replaced.
+  void advance();
+
+  [[nodiscard]] const rollout::record& record() const noexcept { return core_.progress(); }
+  /// Of the application; 0 for a restart.
+  [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
+
+ private:
+  void perform(const rollout::effect& wanted, const done& then);
+  void store(const rollout::effect& wanted, const done& then);
+  void conclude(const rollout::effect& performed, const admin_result<void>& outcome);
+  void finish(rollout::ending answers);
+  [[nodiscard]] result<void> check_still_in_charge(const published_state& state) const;
+  /// Null for a restart, and if another change has replaced the application.
+  [[nodiscard]] const catalog::application* application_in(const published_state& state) const;
+
+  administration& owner_;
+  service& replica_{owner_.ports_.service};
+  executor& strand_{replica_.sessions().strand()};
+  const replication::term term_{replica_.current()->term};
+  requester caller_;  ///< unlike the record's user, it changes when another operator undoes the rollout
+  const catalog::rollout update_;
+  const rollout_view view_;
+  rollout::machine core_;
+  std::uint64_t row_key_{0};
+  std::vector<std::pair<rollout::goal, done>> waiters_;
+};
+
+}  // namespace muster::registry

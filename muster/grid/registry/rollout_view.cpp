@@ -1,0 +1,96 @@
+#include "muster/grid/registry/rollout_view.hpp"
+
+#include <algorithm>
+
+#include <IceGrid/AdminTypes.h>
+
+#include "muster/grid/registry/server_steps.hpp"
+
+namespace muster::registry {
+
+rollout_view::rollout_view(const service& replica, const IceGrid::ApplicationDescriptor* target, busy_check is_busy)
+    : replica_{replica}, is_busy_{std::move(is_busy)} {
+  if (target == nullptr) return;
+  const auto state = replica_.current();
+  const auto& previous = state->view.state.find_application(target->name)->info->descriptor;
+  for (const auto& one : descriptor::expand_application(previous).servers) previous_.emplace(one.id, one);
+  for (const auto& one : descriptor::expand_application(*target).servers) target_.emplace(one.id, one);
+}
+
+rollout::scope rollout_view::changes() const {
+  rollout::scope out;
+  for (const auto& [id, entry] : target_) {
+    out.target.push_back(id);
+    if (!previous_.contains(id)) out.added.insert(id);
+  }
+  for (const auto& [id, entry] : previous_) {
+    // In a database of an early release, another application may own the id.
+    if (!target_.contains(id) && server(id).application == entry.application) out.removed.push_back(id);
+  }
+  return out;
+}
+
+const descriptor::server_entry* rollout_view::entry_after(const published_state& state, const std::string& id,
+                                                          rollout::direction way) const {
+  const auto& entries = way == rollout::direction::forward ? target_ : previous_;
+  if (const auto found = entries.find(id); found != entries.end()) return &found->second;
+  const auto* deployed = state.view.state.find_server(id);
+  return deployed != nullptr && way == rollout::direction::forward ? &deployed->entry : nullptr;
+}
+
+rollout::server_view rollout_view::server(const std::string& id) const {
+  const auto state = replica_.current();
+  const auto* entry = entry_after(*state, id, rollout::direction::forward);
+  if (entry == nullptr) return {};
+  const auto* deployed = state->view.state.find_server(id);
+  rollout::server_view out{entry->application, deployed != nullptr ? deployed->entry.node : "", entry->node};
+  const auto* reported = state->nodes.servers.find(id);
+  if (reported == nullptr) return out;
+  const auto& status = reported->status;
+  out.is_reported = true;
+  out.is_disabled = !status.is_enabled;
+  out.serves = serves(*state, id);
+  out.is_faulty = !problems::examine_server(*reported).empty();
+  out.is_starting = !out.serves && !out.is_faulty && !out.is_disabled && !is_down(*state, reported->node) &&
+                    registry::should_run(*state, id, /*was_running=*/status.pid != 0, /*is_wanted=*/false);
+  out.runs_or_fails = runs_or_fails(*state, id);
+  out.pid = status.pid;
+  out.last_failure = status.condition.last_failure.cause;
+  out.last_failure_id = std::to_string(status.condition.last_failure.time_ms);
+  out.check_failure = status.condition.check_failure;
+  return out;
+}
+
+rollout::node_state rollout_view::node(const std::string& name) const {
+  const auto state = replica_.current();
+  if (state->nodes.is_awaited(name)) return rollout::node_state::awaited;
+  if (!name.empty() && is_down(*state, name)) return rollout::node_state::down;
+  return has_failing_disk(*state, name) ? rollout::node_state::disk_failing : rollout::node_state::up;
+}
+
+std::size_t rollout_view::count_serving(const std::string& application) const {
+  const auto state = replica_.current();
+  const auto* stored = state->view.state.find_application(application);
+  const auto is_serving = [&](const descriptor::server_entry& one) { return serves(*state, one.id); };
+  return stored != nullptr ? static_cast<std::size_t>(std::ranges::count_if(stored->owned->servers, is_serving)) : 0;
+}
+
+bool rollout_view::is_member(const std::string& id) const { return registry::is_member(*replica_.current(), id); }
+
+bool rollout_view::should_run(const rollout::record::step& step) const {
+  return registry::should_run(*replica_.current(), step.server, step.was_running, /*is_wanted=*/is_member(step.server));
+}
+
+bool rollout_view::may_lack_steps(const rollout::record& progress) const {
+  const auto state = replica_.current();
+  for (const auto& report : state->nodes.missing_changes) {
+    const auto is_newer_there = [&](const auto& step) {
+      return report.value->kept_servers.contains(step.server) ||
+             std::ranges::count(report.value->changed_servers, step.server) != 0;
+    };
+    if (std::ranges::any_of(progress.steps, is_newer_there)) return true;
+  }
+  return state->past.last_forced_term > progress.term;
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,1 @@
+muster_folder(TOGETHER DEPENDS grid/node)

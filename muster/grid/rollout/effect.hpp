@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/grid/rollout/grid_view.hpp"
+
+namespace muster::rollout {
+
+enum class action : std::uint8_t {
+  // The first five store a change. They fail if it is stored, but a node has not carried it out.
+  store_progress,   ///< gives the switched servers the target descriptor, and all others the previous one
+  review_progress,  ///< likewise, and waits until each node has carried out all earlier steps too
+  store_record,     ///< changes no server
+  commit_target,    ///< makes the target the application's descriptor, which completes an update
+  drop_target,      ///< ends an update that has no switched server
+  ping_nodes,       ///< after this, a node that has died no longer counts as up
+  check_target,     ///< fails if the node can tell that the server would not start with the target descriptor
+  check_previous,   ///< likewise for the previous descriptor
+  withdraw,         ///< takes the servers out of their groups, and waits for `time`
+  reinstate,        ///< puts them back, even if their delay still runs
+  restart,
+  prove,        ///< starts the server if necessary, and puts it back in its groups when it passes
+  observe,      ///< fails unless the server keeps passing for `time`
+  read_output,  ///< fails with `message` and the server's last lines
+};
+
+/// What the driver must do next. It reports the outcome with the ticket.
+struct effect {
+  action what{};
+  std::uint64_t ticket{0};
+  std::vector<std::string> subjects{};  ///< servers, or the nodes of `ping_nodes`
+  duration time{};
+  std::string message{};
+  std::shared_ptr<const record> progress{};  ///< set if the action stores a change
+};
+
+/// What an operator who waits for a rollout wants of it.
+enum class goal : std::uint8_t { complete, complete_without_down_nodes, undo };
+
+/// The answers for those operators.
+struct ending {
+  result<void> completed{};
+  result<void> undone{};
+  bool is_unfinished{false};  ///< the rollout is interrupted, or is left to the next master
+};
+
+}  // namespace muster::rollout

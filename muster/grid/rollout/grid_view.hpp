@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "muster/grid/catalog/rollout_log.hpp"
+
+namespace muster::rollout {
+
+using record = catalog::rollout_record;
+
+/// An `awaited` node is expected to connect within seconds, as after a reload.
+enum class node_state : std::uint8_t { up, awaited, down, disk_failing };
+
+struct server_view {
+  std::string application{};  ///< empty if the server no longer exists
+  std::string node{};         ///< where it is deployed now; empty until an update has added it
+  std::string target_node{};  ///< where its step puts it
+  bool is_reported{false};    ///< by its node; otherwise the rest is unknown
+  bool is_disabled{false};    ///< by an operator, or because its node is drained
+  bool serves{false};         ///< it is active, and passes its check
+  bool is_starting{false};    ///< it should run, and has neither passed nor failed yet
+  bool is_faulty{false};      ///< the grid reports a problem about it
+  bool runs_or_fails{false};
+  std::int32_t pid{0};
+  std::string last_failure{};     ///< why a process last crashed or could not start
+  std::string last_failure_id{};  ///< changes with each such failure
+  std::string check_failure{};
+};
+
+/// What a rollout reads of the grid. The answers come from memory, and do not change during a call of the core.
+class grid_view {
+ public:
+  virtual ~grid_view() = default;
+
+  [[nodiscard]] virtual server_view server(const std::string& id) const = 0;
+  /// The empty name gives `up`.
+  [[nodiscard]] virtual node_state node(const std::string& name) const = 0;
+  [[nodiscard]] virtual std::size_t count_serving(const std::string& application) const = 0;
+  /// Whether the server is in a replica group, or is an instance of a service.
+  [[nodiscard]] virtual bool is_member(const std::string& id) const = 0;
+  /// Whether the server must be active with the descriptor that it has now.
+  [[nodiscard]] virtual bool should_run(const record::step& step) const = 0;
+  /// Whether another rollout keeps this one from stopping a server of the application.
+  [[nodiscard]] virtual bool is_busy(const std::string& application) const = 0;
+  /// Whether an earlier master may have taken steps that the record does not show.
+  [[nodiscard]] virtual bool may_lack_steps(const record& progress) const = 0;
+};
+
+}  // namespace muster::rollout

@@ -1,0 +1,385 @@
+#include "muster/grid/rollout/machine.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "muster/base/invariant.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
+
+namespace muster::rollout {
+namespace {
+
+/// The machine of the former master may only be restarting.
+constexpr duration node_return_time = std::chrono::seconds{15};
+/// How long a rollout waits for machines without which it would empty a service.
+constexpr duration node_return_time_max = std::chrono::minutes{5};
+/// A node reports a failing disk within this time.
+constexpr duration disk_report_time = node_protocol::disk_patience + std::chrono::seconds{6};
+/// Looking at all servers after each change of the grid would slow a busy master down.
+constexpr duration withdrawal_watch_interval = std::chrono::milliseconds{200};
+constexpr std::size_t failures_per_step_max = 4;
+/// With these, a change was refused because of the master's state, and not because of its content.
+constexpr std::array transient_errors{errc::not_master,     errc::unavailable,  errc::outcome_unknown, errc::timed_out,
+                                      errc::limit_exceeded, errc::storage_full, errc::io_error};
+
+}  // namespace
+
+machine::machine(record progress, scope changes, const grid_view& grid)
+    : record_{std::move(progress)}, changes_{std::move(changes)}, grid_{grid}, direction_{stored_direction(record_)} {}
+
+// --- Inputs ---
+
+void machine::begin() { request(phase::between_steps, {action::store_progress}); }
+
+void machine::resume() {
+  withdrawn_ = changes_.removed;
+  request(phase::pinging, {.what = action::ping_nodes, .subjects = nodes_of(record_, grid_)});
+}
+
+void machine::handle_request(goal wanted, const std::string& user) {
+  has_operator_ = true;
+  if (wanted == goal::complete_without_down_nodes) record_.allows_down_nodes = true;
+  if (wanted != goal::undo || is_ending()) return;
+  record_.is_undo_asked = true;
+  if (direction_ == direction::back) return;
+  turn_back(fmt::format("'{}' has asked for that", user));
+  // The server may take minutes to fail.
+  if (phase_ == phase::proving || phase_ == phase::observing) advance();
+}
+
+void machine::handle_outcome(std::uint64_t ticket, const result<void>& outcome) {
+  if (ticket == ticket_) conclude_phase(outcome);
+}
+
+void machine::handle_refusal(std::uint64_t ticket, const error& cause, const record* stored) {
+  if (ticket != ticket_) return;
+  if (phase_ == phase::interrupting) return abandon(cause_);
+  if (stored == nullptr || std::ranges::count(transient_errors, cause.code) != 0) return abandon(cause);
+  record_ = *stored;
+  direction_ = stored_direction(record_);
+  interrupt(cause);
+}
+
+void machine::abandon(const error& cause) {
+  if (!outcome_) end({fail(cause), fail(cause), /*is_unfinished=*/true});
+}
+
+// --- Phases ---
+
+std::optional<effect> machine::poll_effect(instant now) {
+  while (is_wait_over(now)) conclude_phase({});
+  check_invariants();
+  return std::exchange(effect_, std::nullopt);
+}
+
+void machine::await(phase next) {
+  phase_ = next;
+  ++ticket_;
+  effect_.reset();
+  deadline_.reset();
+}
+
+void machine::request(phase next, effect wanted) {
+  await(next);
+  wanted.ticket = ticket_;
+  if (wanted.what <= action::drop_target) {
+    if (record_.is_restart()) wanted.what = action::store_record;
+    wanted.progress = std::make_shared<const record>(record_);
+    stored_step_count_ = record_.steps.size();
+  }
+  effect_ = std::move(wanted);
+}
+
+bool machine::is_wait_over(instant now) {
+  const auto has_waited = [&](duration limit) { return now >= deadline_.emplace(deadline_.value_or(now + limit)); };
+  const auto is_down = [&](const std::string& node) { return grid_.node(node) == node_state::down; };
+  switch (phase_) {
+    case phase::awaiting_nodes:
+      return has_operator_ || has_waited(node_return_time) || std::ranges::none_of(nodes_of(record_, grid_), is_down);
+    case phase::awaiting_safety:
+      return has_waited(node_return_time_max) || is_doubtful() || is_safe_to_resume(record_, grid_);
+    case phase::awaiting_turn_to_repeat:
+    case phase::awaiting_turn:
+      return has_turned() ||
+             (!grid_.is_busy(step_.application) && grid_.node(grid_.server(step_.server).node) != node_state::awaited);
+    case phase::awaiting_disk_report: return has_waited(disk_report_time) || may_leave_out(record_, step_.index, grid_);
+    case phase::withdrawing:
+    case phase::withdrawing_removed:
+      // If the other servers fail during the delay, clients need the withdrawn ones back at once.
+      if (direction_ == direction::back) return phase_ == phase::withdrawing_removed || has_turned();
+      if (!has_waited(withdrawal_watch_interval)) return false;
+      deadline_ = now + withdrawal_watch_interval;
+      return !may_go_forward();
+    default: return false;
+  }
+}
+
+void machine::conclude_phase(const result<void>& outcome) {
+  const effect restart{.what = action::restart, .subjects = {step_.server}};
+  switch (phase_) {
+    case phase::pinging: return await(phase::awaiting_nodes);
+    case phase::awaiting_nodes: return await(phase::awaiting_safety);
+    case phase::awaiting_safety: return decide_to_resume();
+    case phase::reviewing: return repeat_open_step();
+    case phase::awaiting_turn_to_repeat:
+      if (has_turned() || may_leave_out(record_, step_.index, grid_)) return prove_server();
+      if (grid_.server(step_.server).pid != record_.steps[step_.index].stopped_pid) return prove_server();
+      return request(phase::restarting, restart);
+
+    case phase::between_steps: return advance();
+    case phase::awaiting_turn: return check_server();
+    case phase::checking: return conclude_check(outcome);
+    case phase::awaiting_disk_report:
+      if (!may_leave_out(record_, step_.index, grid_)) note_failure(step_.index, cause_.message);
+      return advance();
+    case phase::withdrawing: return step_.way == direction::back || may_go_forward() ? switch_server() : advance();
+    case phase::switching:
+      if (!outcome) return conclude_step(outcome);
+      if (record_.is_restart()) return request(phase::restarting, restart);
+      return has_turned() ? advance() : prove_server();
+    case phase::restarting:
+      if (outcome) return prove_server();
+      // A node that is being reloaded forgets its requests.
+      if (grid_.node(grid_.server(step_.server).node) == node_state::awaited) return resume();
+      return request(phase::reading_output, {.what = action::read_output,
+                                             .subjects = {step_.server},
+                                             .message = step_.server + ": " + outcome.error().message});
+    case phase::proving:
+      if (!outcome || direction_ == direction::back || record_.stable_time == duration{}) return conclude_step(outcome);
+      return request(phase::observing,
+                     {.what = action::observe, .subjects = {step_.server}, .time = record_.stable_time});
+    case phase::observing: return conclude_step(outcome);
+    case phase::reading_output:
+      MUSTER_INVARIANT(!outcome, "the driver reports a server's output as a failure");
+      note_failure(step_.index, outcome.error().message);
+      // The failed server goes back first, while the others still serve.
+      std::swap(record_.steps[step_.index], record_.steps[record_.switched - 1]);
+      return advance();
+
+    case phase::withdrawing_removed:
+      return may_go_forward() ? request(phase::committing, {action::commit_target}) : advance();
+    case phase::committing:
+      // A node that was left out for its disk says that it has not installed the server.
+      return end({record_.left_out.empty() ? outcome : result<void>{},
+                  fail(errc::conflict, "the rollout is complete already")});
+    case phase::storing_failures: return request(phase::dropping, {action::drop_target});
+    case phase::dropping: return end_undone_update();
+    case phase::ending_restart:
+      return end({direction_ == direction::forward ? result<void>{} : fail(errc::conflict, "{}", record_.failure)});
+    case phase::interrupting: return abandon(cause_);
+    case phase::ended: return;
+  }
+}
+
+void machine::check_invariants() const {
+  MUSTER_INVARIANT(record_.switched <= record_.steps.size(), "only servers with a step are switched");
+  MUSTER_INVARIANT(direction_ == stored_direction(record_), "the next master must go in the same direction");
+  if (phase_ >= phase::checking && phase_ <= phase::observing) {
+    const bool counts_as_switched = (step_.way == direction::forward) == (phase_ >= phase::switching);
+    MUSTER_INVARIANT(record_.switched == step_.index + (counts_as_switched ? 1 : 0), "one step is open at a time");
+    MUSTER_INVARIANT(record_.steps.at(step_.index).server == step_.server, "an open step keeps its server");
+    MUSTER_INVARIANT(step_.way == direction::forward || (direction_ == direction::back && !record_.is_restart()),
+                     "only an update goes back, and it never turns forward again");
+  }
+  MUSTER_INVARIANT(
+      phase_ != phase::committing || (direction_ == direction::forward && record_.switched == record_.steps.size()),
+      "an update is complete only if all of its servers have passed");
+  MUSTER_INVARIANT(phase_ != phase::dropping || (record_.switched == 0 && withdrawn_.empty()),
+                   "an update is undone only if all of its servers are back");
+}
+
+bool machine::is_replacing_in(const std::string& application) const {
+  return phase_ >= phase::withdrawing && phase_ <= phase::proving && step_.application == application;
+}
+
+// --- Resuming ---
+
+void machine::decide_to_resume() {
+  if (is_doubtful()) return interrupt({errc::conflict, "this master may lack some of its steps"});
+  if (!is_safe_to_resume(record_, grid_)) return interrupt({errc::conflict, "too few of its servers have returned"});
+  // The machine of the former master is no reason to fail.
+  const bool may_omit_nodes = record_.was_taken_over || record_.allows_down_nodes;
+  if (direction_ == direction::forward) (void)leave_out_down_nodes(record_, may_omit_nodes, grid_);
+  // A proof before the end of the review could see the old process.
+  request(phase::reviewing, {action::review_progress});
+}
+
+void machine::repeat_open_step() {
+  for (std::size_t index = 0; index + 1 < record_.switched; ++index) {
+    const auto server = grid_.server(record_.steps[index].server);
+    if (server.is_reported) {
+      proven_.emplace(record_.steps[index].server, server.is_faulty ? "" : server.last_failure_id);
+    }
+  }
+  const auto way = record_.is_restart() ? direction::forward : direction_;
+  if (record_.switched == (way == direction::back ? record_.steps.size() : 0)) return advance();
+  open_step(way == direction::back ? record_.switched : record_.switched - 1, way);
+  record_.is_restart() ? await(phase::awaiting_turn_to_repeat) : prove_server();
+}
+
+// --- Steps ---
+
+void machine::advance() {
+  const bool goes_forward = direction_ == direction::forward;
+  if (const auto late = goes_forward ? find_late_failure() : std::nullopt) {
+    open_step(late->index, direction::forward);
+    return request(phase::reading_output,
+                   {.what = action::read_output, .subjects = {step_.server}, .message = late->message});
+  }
+  const auto lost = goes_forward ? find_lost_spare(record_, changes_, grid_) : std::nullopt;
+  if (lost && *lost >= record_.switched) {  // its step would fail anyway
+    const auto& id = record_.steps[*lost].server;
+    note_failure(*lost, fmt::format("node '{}' of server '{}' has gone down", grid_.server(id).target_node, id));
+    return advance();
+  }
+  if ((lost || !goes_forward) && !withdrawn_.empty()) {
+    return request(phase::between_steps,
+                   {.what = action::reinstate, .subjects = std::exchange(withdrawn_, {}), .time = record_.delay});
+  }
+  if (lost) return resume();
+  const bool has_step = record_.switched != (goes_forward ? record_.steps.size() : 0);
+  if (record_.is_restart() && !(goes_forward && has_step)) return end_restart();
+  if (!has_step) return goes_forward ? complete_update() : request(phase::storing_failures, {action::store_progress});
+  open_step(goes_forward ? record_.switched : record_.switched - 1, direction_);
+  await(phase::awaiting_turn);
+}
+
+void machine::open_step(std::size_t index, direction way) {
+  const auto& server = record_.steps.at(index).server;
+  step_ = {index, way, server, grid_.server(server).application};
+}
+
+void machine::check_server() {
+  if (has_turned()) return advance();
+  if (step_.way == direction::forward && may_leave_out(record_, step_.index, grid_)) {
+    leave_out(record_, step_.index);
+    return advance();
+  }
+  const auto check = step_.way == direction::forward ? action::check_target : action::check_previous;
+  request(phase::checking, {.what = check, .subjects = {step_.server}});
+}
+
+void machine::conclude_check(const result<void>& checked) {
+  const bool is_forward = step_.way == direction::forward;
+  // The way back does not wait for a node that is down.
+  if (!checked && (is_forward || grid_.node(grid_.server(step_.server).node) != node_state::down)) {
+    cause_ = checked.error();
+    const bool may_be_disk = cause_.code == errc::io_error || cause_.code == errc::outcome_unknown;
+    if (is_forward && may_be_disk && record_.allows_down_nodes) return await(phase::awaiting_disk_report);
+    note_failure(step_.index, cause_.message);
+    return is_forward ? advance() : interrupt({errc::conflict, cause_.message});
+  }
+  if (has_turned() || grid_.is_busy(step_.application)) return advance();
+  if (!must_prove()) return switch_server();
+  withdrawn_.push_back(step_.server);
+  const auto delay = record_.steps[step_.index].failures.empty() ? record_.delay : duration{};
+  request(phase::withdrawing, {.what = action::withdraw, .subjects = {step_.server}, .time = delay});
+}
+
+void machine::switch_server() {
+  std::erase(withdrawn_, step_.server);
+  record_.switched = step_.way == direction::forward ? step_.index + 1 : step_.index;
+  record_.steps[step_.index].stopped_pid = grid_.server(step_.server).pid;
+  request(phase::switching, {action::store_progress});
+}
+
+void machine::prove_server() {
+  must_prove() ? request(phase::proving, {.what = action::prove, .subjects = {step_.server}}) : conclude_step({});
+}
+
+void machine::conclude_step(const result<void>& verdict) {
+  const auto server = grid_.server(step_.server);
+  if (verdict) {
+    if (server.is_reported) proven_.emplace(step_.server, server.last_failure_id);
+    return advance();
+  }
+  note_failure(step_.index, verdict.error().message);
+  // A server on a node that is down gets the previous descriptor when that node returns.
+  if (step_.way == direction::back && grid_.node(server.node) != node_state::down) {
+    // The previous descriptor fails too. Going on would stop members that still serve, so an operator must ask.
+    if (record_.switched != 0 && !record_.is_undo_asked) return interrupt(verdict.error());
+    failure_on_way_back_ = verdict.error().message;
+  }
+  advance();
+}
+
+// --- Failures ---
+
+void machine::turn_back(const std::string& reason) {
+  if (std::exchange(direction_, direction::back) == direction::back) return;
+  record_.failure = reason.empty() ? "a step has failed" : reason;
+}
+
+void machine::note_failure(std::size_t index, const std::string& message) {
+  auto& failures = record_.steps.at(index).failures;
+  if (failures.size() == failures_per_step_max) failures.pop_back();
+  failures.push_back(message);
+  turn_back(message);
+}
+
+std::optional<machine::step_failure> machine::find_late_failure() const {
+  for (std::size_t index = 0; index < record_.switched; ++index) {
+    const auto proof = proven_.find(record_.steps[index].server);
+    if (proof == proven_.end()) continue;
+    const auto server = grid_.server(proof->first);
+    const bool has_crashed = server.last_failure_id != proof->second && !server.last_failure.empty();
+    const auto& cause = has_crashed ? server.last_failure : server.check_failure;
+    if (cause.empty()) continue;
+    return step_failure{index, fmt::format("server '{}' has failed after its update: {}", proof->first, cause)};
+  }
+  return std::nullopt;
+}
+
+bool machine::may_go_forward() const {
+  if (phase_ == phase::withdrawing_removed && find_missing_successor(record_, changes_, grid_)) return false;
+  return direction_ == direction::forward && !find_late_failure() && !find_lost_spare(record_, changes_, grid_);
+}
+
+// --- Ends ---
+
+void machine::complete_update() {
+  // The replicas count an update as complete only if its stored record has no step left.
+  if (stored_step_count_ != record_.steps.size()) return request(phase::between_steps, {action::store_progress});
+  if (const auto index = find_missing_successor(record_, changes_, grid_)) {
+    note_failure(*index, fmt::format("server '{}' is disabled or drained, so it cannot replace those that would go",
+                                     record_.steps[*index].server));
+    return advance();
+  }
+  withdrawn_ = changes_.removed;
+  request(phase::withdrawing_removed, {.what = action::withdraw, .subjects = withdrawn_, .time = record_.delay});
+}
+
+void machine::end_undone_update() {
+  const auto rest = failure_on_way_back_.empty() ? "" : "; but with it, " + failure_on_way_back_;
+  end({fail(errc::conflict, "the previous descriptor is restored, because {}{}", record_.failure, rest),
+       rest.empty() ? result<void>{} : fail(errc::conflict, "the previous descriptor is restored{}", rest)});
+}
+
+void machine::end_restart() {
+  for (const auto& id : record_.left_out) {
+    if (record_.allows_down_nodes || grid_.node(grid_.server(id).node) != node_state::down) continue;
+    turn_back(fmt::format("the node of server '{}' has gone down", id));
+  }
+  if (record_.steps.empty()) turn_back("all of its servers are left out");
+  record_.stage = direction_ == direction::forward ? catalog::rollout_stage::complete : catalog::rollout_stage::failed;
+  request(phase::ending_restart, {action::store_record});
+}
+
+void machine::interrupt(const error& cause) {
+  if (record_.is_restart()) {
+    turn_back(cause.message);
+    return end_restart();
+  }
+  if (record_.id.empty()) return abandon(cause);  // a replica is too old to store records
+  cause_ = cause;
+  record_.stage = catalog::rollout_stage::interrupted;
+  request(phase::interrupting, {action::store_record});
+}
+
+void machine::end(ending answers) {
+  await(phase::ended);
+  outcome_ = std::move(answers);
+}
+
+}  // namespace muster::rollout

@@ -1,0 +1,143 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/rollout/effect.hpp"
+#include "muster/grid/rollout/plan.hpp"
+
+namespace muster::rollout {
+
+/// The state machine of one rollout of any kind. It does no I/O, and waits for one thing at a time: the outcome of its
+/// last effect, or a condition of the grid. Each server passes these phases:
+///
+///     awaiting_turn -> checking -> withdrawing -> switching -> (restarting) -> proving -> observing
+///
+/// `switching` stores the step before the server stops. So a replaced master stops no server, and its successor needs
+/// only the record: it waits for the nodes, and repeats the open step. At the first failure a restart ends, and an
+/// update takes the same steps backwards.
+class machine {
+ public:
+  /// `grid` must outlive this object.
+  machine(record progress, scope changes, const grid_view& grid);
+
+  /// Call one of these two, once: for a new record from `plan`, or for a stored one.
+  void begin();
+  void resume();
+
+  /// An operator now waits for the rollout.
+  void handle_request(goal wanted, const std::string& user);
+  /// An outcome is ignored if a later effect has superseded its own.
+  void handle_outcome(std::uint64_t ticket, const result<void>& outcome);
+  /// The change of this effect may not be stored. `stored` is the database's record of an update, or null.
+  void handle_refusal(std::uint64_t ticket, const error& cause, const record* stored);
+  /// Ends at once, and stores nothing.
+  void abandon(const error& cause);
+
+  /// Call it after each input, after each change of the grid, and at `next_deadline`.
+  [[nodiscard]] std::optional<effect> poll_effect(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept { return deadline_.value_or(instant_never); }
+  [[nodiscard]] bool is_superseded(const effect& earlier) const noexcept { return earlier.ticket != ticket_; }
+  /// Set when the machine has ended.
+  [[nodiscard]] const std::optional<ending>& outcome() const noexcept { return outcome_; }
+
+  [[nodiscard]] const record& progress() const noexcept { return record_; }
+  [[nodiscard]] direction current_direction() const noexcept { return direction_; }
+  /// It is storing its last change, so it can no longer turn back.
+  [[nodiscard]] bool is_ending() const noexcept { return phase_ >= phase::committing; }
+  /// Whether a server of the application is withdrawn or down because of this rollout.
+  [[nodiscard]] bool is_replacing_in(const std::string& application) const;
+
+ private:
+  enum class phase : std::uint8_t {
+    // These wait for a condition of the grid.
+    awaiting_nodes,
+    awaiting_safety,
+    awaiting_turn_to_repeat,
+    awaiting_turn,
+    awaiting_disk_report,
+    // All others wait for the outcome of an effect. A withdrawal also ends when the rollout cannot go forward.
+    between_steps,
+    pinging,
+    reviewing,
+    checking,
+    withdrawing,
+    switching,
+    restarting,
+    proving,
+    observing,
+    reading_output,
+    withdrawing_removed,
+    storing_failures,
+    committing,
+    dropping,
+    ending_restart,
+    interrupting,
+    ended,
+  };
+  struct step_failure {
+    std::size_t index;
+    std::string message;
+  };
+
+  void request(phase next, effect wanted);
+  void await(phase next);
+  [[nodiscard]] bool is_wait_over(instant now);
+  /// The transition out of the current phase.
+  void conclude_phase(const result<void>& outcome);
+  void check_invariants() const;
+
+  void decide_to_resume();
+  void repeat_open_step();
+  /// Chooses the next step, or the end.
+  void advance();
+  void open_step(std::size_t index, direction way);
+  void check_server();
+  void conclude_check(const result<void>& checked);
+  void switch_server();
+  void prove_server();
+  void conclude_step(const result<void>& verdict);
+  void complete_update();
+  void end_restart();
+  void end_undone_update();
+  void interrupt(const error& cause);
+  void end(ending answers);
+
+  void turn_back(const std::string& reason);
+  void note_failure(std::size_t index, const std::string& message);
+  /// A server that has failed after its proof.
+  [[nodiscard]] std::optional<step_failure> find_late_failure() const;
+  [[nodiscard]] bool may_go_forward() const;
+  /// The rollout has turned back during a step forward.
+  [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }
+  [[nodiscard]] bool must_prove() const { return record_.is_restart() || grid_.should_run(record_.steps[step_.index]); }
+  [[nodiscard]] bool is_doubtful() const { return !has_operator_ && grid_.may_lack_steps(record_); }
+
+  record record_;
+  const scope changes_;
+  const grid_view& grid_;
+
+  direction direction_;
+  phase phase_{phase::between_steps};
+  struct {
+    std::size_t index{0};
+    direction way{};
+    std::string server;
+    std::string application;
+  } step_;
+  std::uint64_t ticket_{0};
+  std::optional<effect> effect_;
+  std::optional<instant> deadline_;
+  std::optional<ending> outcome_;
+
+  bool has_operator_{false};
+  std::size_t stored_step_count_{0};
+  std::vector<std::string> withdrawn_;         ///< servers that may be out of their groups, and have not been stopped
+  std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when it passed
+  error cause_{};                              ///< for `awaiting_disk_report` and `interrupting`
+  std::string failure_on_way_back_;
+};
+
+}  // namespace muster::rollout

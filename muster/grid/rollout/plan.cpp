@@ -1,0 +1,129 @@
+#include "muster/grid/rollout/plan.hpp"
+
+#include <algorithm>
+
+namespace muster::rollout {
+namespace {
+
+bool is_away(const record::step& step, const grid_view& grid) {
+  return grid.node(grid.server(step.server).target_node) == node_state::down;
+}
+
+/// Whether the remaining steps would leave an application without a server, because nodes are down.
+bool would_cause_outage(const record& progress, const grid_view& grid) {
+  const bool goes_forward = stored_direction(progress) == direction::forward;
+  std::set<std::string> weakened;  // applications
+  std::set<std::string> to_be_stopped;
+  std::size_t away_count = 0;
+  for (std::size_t index = 0; index < progress.steps.size(); ++index) {
+    const auto server = grid.server(progress.steps[index].server);
+    if (grid.node(server.target_node) == node_state::down) {
+      weakened.insert(server.application);
+      ++away_count;
+    } else if (server.serves && goes_forward == (index >= progress.switched)) {
+      to_be_stopped.insert(server.application);
+    }
+  }
+  if (away_count == 0 || progress.allows_down_nodes) return false;
+  return away_count == progress.steps.size() || std::ranges::any_of(weakened, [&](const std::string& application) {
+           return to_be_stopped.contains(application) && grid.count_serving(application) == 1;
+         });
+}
+
+}  // namespace
+
+direction stored_direction(const record& progress) {
+  return progress.failure.empty() ? direction::forward : direction::back;
+}
+
+result<record> plan(record options, const std::vector<std::string>& servers, const grid_view& grid) {
+  for (const auto& id : servers) {
+    const auto server = grid.server(id);
+    if (server.application.empty()) return fail(errc::not_found, "there is no server '{}'", id);
+    if (!options.concerns(server.application)) options.applications.push_back(server.application);
+    options.steps.push_back({id, server.runs_or_fails});
+    const auto last = options.steps.size() - 1;
+    if (options.is_restart() && !is_away(options.steps[last], grid) && may_leave_out(options, last, grid)) {
+      leave_out(options, last);
+    }
+  }
+  if (options.applications.empty()) return fail(errc::not_found, "no server matches");
+  std::stable_partition(options.steps.begin(), options.steps.end(), [&](const record::step& step) {
+    const auto server = grid.server(step.server);
+    return !server.serves || server.is_faulty;
+  });
+  return leave_out_down_nodes(options, options.allows_down_nodes, grid).map([&] { return std::move(options); });
+}
+
+void leave_out(record& progress, std::size_t index) {
+  progress.left_out.push_back(progress.steps.at(index).server);
+  progress.steps.erase(progress.steps.begin() + static_cast<std::ptrdiff_t>(index));
+  if (index < progress.switched) --progress.switched;
+}
+
+bool may_leave_out(const record& progress, std::size_t index, const grid_view& grid) {
+  const auto server = grid.server(progress.steps.at(index).server);
+  if (server.application.empty() || (progress.is_restart() && server.is_disabled)) return true;
+  // The end of an update stops the servers that it removes or moves, so one of their successors must have started.
+  const bool is_in_place = server.is_reported && server.node == server.target_node;
+  if (!progress.is_restart() && progress.steps.size() == 1 && !is_in_place) return false;
+  const auto node = grid.node(server.target_node);
+  return progress.allows_down_nodes && (node == node_state::down || node == node_state::disk_failing);
+}
+
+result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_view& grid) {
+  for (std::size_t index = std::max<std::size_t>(progress.switched, 1) - 1; index < progress.steps.size();) {
+    const auto& step = progress.steps[index];
+    if (!is_away(step, grid)) {
+      ++index;
+    } else if (is_allowed) {
+      leave_out(progress, index);
+    } else {
+      return fail(errc::conflict,
+                  "this {} cannot roll, because node '{}' of server '{}' is down; with --allow-down it goes on{}",
+                  progress.is_restart() ? "restart" : "update", grid.server(step.server).target_node, step.server,
+                  progress.is_restart() ? " without that node" : ", and that node gets it when it returns");
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> nodes_of(const record& progress, const grid_view& grid) {
+  std::set<std::string> names;
+  for (const auto& step : progress.steps) names.insert(grid.server(step.server).target_node);
+  names.erase("");
+  return {names.begin(), names.end()};
+}
+
+bool is_safe_to_resume(const record& progress, const grid_view& grid) {
+  const bool goes_forward = stored_direction(progress) == direction::forward;
+  for (std::size_t index = 0; index < progress.steps.size(); ++index) {
+    const auto server = grid.server(progress.steps[index].server);
+    const bool is_open = index + (goes_forward ? 1 : 0) == progress.switched;
+    if (grid.node(server.target_node) == node_state::awaited) return false;
+    if (server.is_starting && !is_open && !progress.is_undo_asked) return false;
+  }
+  return progress.is_undo_asked || !would_cause_outage(progress, grid);
+}
+
+std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes, const grid_view& grid) {
+  const bool stops_more = progress.switched != progress.steps.size() || !changes.removed.empty();
+  if (!stops_more || !would_cause_outage(progress, grid)) return std::nullopt;
+  const auto lost = std::ranges::find_if(progress.steps, [&](const auto& step) { return is_away(step, grid); });
+  return static_cast<std::size_t>(lost - progress.steps.begin());
+}
+
+std::optional<std::size_t> find_missing_successor(const record& progress, const scope& changes, const grid_view& grid) {
+  const auto is_listed = [&](const std::string& id) {
+    const auto server = grid.server(id);
+    return server.serves && !server.is_disabled;
+  };
+  if (std::ranges::none_of(changes.removed, is_listed) || std::ranges::any_of(changes.target, is_listed)) return {};
+  for (std::size_t index = 0; index < progress.steps.size(); ++index) {
+    const auto& id = progress.steps[index].server;
+    if (changes.added.contains(id) && grid.server(id).is_disabled && grid.is_member(id)) return index;
+  }
+  return std::nullopt;
+}
+
+}  // namespace muster::rollout

@@ -1,0 +1,166 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+
+#include <fmt/ranges.h>
+#include <gtest/gtest.h>
+
+#include "muster/grid/rollout/machine.hpp"
+
+namespace muster::rollout {
+
+/// One service, its database and its master. Each server runs on a node of the same name. An update goes from version 1
+/// to version 2, and version 0 means that a server is not deployed. Effects are carried out at once.
+class scripted_grid final : public grid_view {
+ public:
+  using names = std::vector<std::string>;
+  struct process {
+    int version{0};
+    int starts{0};  ///< since the rollout began
+    bool is_withdrawn{false};
+    bool is_disabled{false};
+    int crashes{0};
+  };
+
+  /// The servers before and after the rollout.
+  scripted_grid(const names& before, const names& after) : changes_{.target = after} {
+    for (const auto& id : before) {
+      servers[id].version = 1;
+      if (std::ranges::count(after, id) == 0) changes_.removed.push_back(id);
+    }
+    for (const auto& id : after) {
+      if (servers[id].version == 0) changes_.added.insert(id);
+    }
+  }
+
+  void begin(record options = {}) {
+    options.id = "id";
+    master.emplace(plan(std::move(options), changes_.target, *this).value(), changes_, *this).begin();
+  }
+  /// The successor knows only what is stored.
+  void replace_master() {
+    pending.reset();
+    master.reset();
+    stored.value().was_taken_over = true;
+    if (stored.value().stage == catalog::rollout_stage::running) master.emplace(*stored, changes_, *this).resume();
+  }
+
+  /// Returns the pending effect as a line of a script; empty if the master waits or has ended.
+  std::string peek() {
+    if (auto next = master ? master->poll_effect(now) : std::nullopt) pending = std::move(next);
+    if (!pending) return "";
+    constexpr std::array verbs{"store",          "review",   "record",    "commit",  "drop",  "ping",    "check",
+                               "check previous", "withdraw", "reinstate", "restart", "prove", "observe", "read"};
+    std::string line = verbs.at(static_cast<std::size_t>(pending->what));
+    for (const auto& name : pending->subjects) line += ' ' + name;
+    return pending->what <= action::store_record ? fmt::format("{} {}", line, pending->progress->switched) : line;
+  }
+  /// Ends the pending effect, without carrying it out.
+  void answer(const result<void>& outcome) { master->handle_outcome(std::exchange(pending, {})->ticket, outcome); }
+  void step() { answer(perform(*pending)); }
+  /// Returns the effects that it has carried out. It stops before the effect `last`.
+  std::string run(const std::string& last = "") {
+    names lines;
+    for (auto line = peek(); !line.empty() && line != last; line = peek()) {
+      lines.push_back(line);
+      step();
+    }
+    return fmt::to_string(fmt::join(lines, ", "));
+  }
+
+  /// The stage of the stored record, and the servers that clients find, with their versions.
+  [[nodiscard]] std::string summary() const {
+    std::string out{to_string(stored.value().stage)};
+    for (const auto& [id, one] : servers) {
+      if (server(id).serves && !one.is_withdrawn) out += fmt::format(" {}{}", id, one.version);
+    }
+    return out;
+  }
+
+  [[nodiscard]] server_view server(const std::string& id) const override {
+    const auto& one = servers.at(id);
+    server_view out{"app", one.version != 0 ? id : "", id};
+    if (one.version == 0 || node(id) == node_state::down) return out;
+    out.is_reported = out.runs_or_fails = true;
+    out.is_disabled = one.is_disabled;
+    out.is_faulty = one.starts != 0 && broken.contains(id + std::to_string(one.version));
+    out.serves = !out.is_faulty;
+    out.pid = 100 + one.starts;
+    out.last_failure = one.crashes != 0 ? "it crashed" : "";
+    out.last_failure_id = std::to_string(one.crashes);
+    return out;
+  }
+  [[nodiscard]] node_state node(const std::string& name) const override {
+    return nodes.contains(name) ? nodes.at(name) : node_state::up;
+  }
+  [[nodiscard]] std::size_t count_serving(const std::string&) const override {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(servers, [&](auto& one) { return server(one.first).serves; }));
+  }
+  [[nodiscard]] bool is_member(const std::string&) const override { return true; }
+  [[nodiscard]] bool should_run(const record::step& one) const override { return servers.at(one.server).version != 0; }
+  [[nodiscard]] bool is_busy(const std::string&) const override { return has_other_rollout; }
+  [[nodiscard]] bool may_lack_steps(const record&) const override { return is_forced; }
+
+  std::map<std::string, process> servers;
+  std::map<std::string, node_state> nodes;
+  std::set<std::string> broken;  ///< such as "b2": server `b` cannot start in version 2
+  bool has_other_rollout{false};
+  bool is_forced{false};
+  instant now{};
+  std::optional<record> stored;
+  std::optional<machine> master;
+  std::optional<effect> pending;
+
+ private:
+  void replace_process(const std::string& id, int version) {
+    auto& one = servers.at(id);
+    EXPECT_TRUE(one.is_withdrawn || !server(id).serves) << id << " stops while clients find it";
+    one.version = version;
+    one.is_withdrawn = true;  // until its proof
+    if (version != 0) ++one.starts;
+  }
+
+  void store(const effect& wanted) {
+    if (wanted.what == action::commit_target) {
+      EXPECT_EQ(stored->switched, stored->steps.size());
+      for (const auto& id : changes_.removed) replace_process(id, 0);
+      stored->stage = catalog::rollout_stage::complete;
+    } else if (wanted.what == action::drop_target) {
+      stored->stage = catalog::rollout_stage::failed;
+    } else {
+      stored = *wanted.progress;
+    }
+    for (std::size_t index = 0; index < stored->steps.size() && !stored->is_restart(); ++index) {
+      const auto& id = stored->steps[index].server;
+      const int previous = changes_.added.contains(id) ? 0 : 1;
+      const int version = index < stored->switched ? 2 : previous;
+      if (servers.at(id).version != version) replace_process(id, version);
+    }
+  }
+
+  result<void> perform(const effect& wanted) {
+    if (wanted.progress) store(wanted);
+    for (const auto& id : wanted.subjects) {
+      switch (wanted.what) {
+        case action::withdraw: servers.at(id).is_withdrawn = true; break;
+        case action::reinstate: servers.at(id).is_withdrawn = false; break;
+        case action::restart: replace_process(id, 1); break;
+        case action::prove:
+          if (!server(id).serves) return fail(errc::conflict, "{} fails", id);
+          servers.at(id).is_withdrawn = false;
+          break;
+        case action::read_output: return fail(errc::conflict, "{}", wanted.message);
+        default: break;
+      }
+    }
+    return {};
+  }
+
+  scope changes_;
+};
+
+}  // namespace muster::rollout
