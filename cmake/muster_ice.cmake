@@ -3,6 +3,12 @@
 if(CMAKE_DISABLE_FIND_PACKAGE_Ice AND NOT MUSTER_REGISTRY)
   return()
 endif()
+# The machine's Ice may have been upgraded since the last run. Ice 3.8 has no library for C++11.
+if(ICE_LIBRARY AND IS_ABSOLUTE "${ICE_LIBRARY}" AND NOT EXISTS "${ICE_LIBRARY}")
+  foreach(path ICE_INCLUDE_DIR ICE_LIBRARY ICESSL_LIBRARY SLICE2CPP_PROGRAM ICE_SLICE_DIR)
+    unset(${path} CACHE)
+  endforeach()
+endif()
 find_path(ICE_INCLUDE_DIR Ice/Ice.h)
 set(ice_version "")
 foreach(header IceUtil/Config.h Ice/Config.h) # Ice 3.8 has its version in the second

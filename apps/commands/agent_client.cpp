@@ -10,16 +10,19 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/common/property_argument.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
 #include "muster/base/url.hpp"
 #include "muster/client/agent_link.hpp"
+#include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/curl/http_client.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/root_token.hpp"
+#include "muster/grid/ice/locate/locator_failure.hpp"
 #include "muster/grid/registry/release.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
@@ -51,8 +54,8 @@ std::string member_of_answer(const api::response& answer, std::string_view name)
 }
 
 bool has_ice_locator(const property_arguments& arguments, const config::property_map& properties) {
-  return std::ranges::count(arguments, "Ice.Default.Locator", &property_arguments::value_type::first) != 0 ||
-         properties.contains("Ice.Default.Locator") || properties.contains("Ice.Plugin.IceLocatorDiscovery");
+  return has_argument(arguments, "Ice.Default.Locator") || properties.contains("Ice.Default.Locator") ||
+         properties.contains("Ice.Plugin.IceLocatorDiscovery");
 }
 
 }  // namespace
@@ -78,25 +81,28 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
                 access->url);
   }
   if (answer->status == 200 || (answer->status == 503 && needs != need::replica)) return client;
-  return fail(errc::unavailable, "the agent at {} refuses: {}", access->url, refusal);
+  // Without credentials, the file of the first token may still appear.
+  const bool is_rejected = client.has_credentials() && (answer->status == 401 || answer->status == 429);
+  return fail(is_rejected ? errc::permission_denied : errc::unavailable, "the agent at {} refuses: {}", access->url,
+              refusal);
 }
 
 result<api::response> agent_client::greet() {
   const api::request question{"GET", "/api/v1/caller"};
-  auto answer = call(question);
+  auto answer = send(question);
   if (!answer) return answer;
   const auto local_port = loopback_port_of(url_);
   if (local_port && token_.empty() && login_.empty()) {
     std::filesystem::path file = member_of_answer(*answer, "token_file");
     token_ = read_local_token(file, *local_port);
     // The token may have been removed from the grid. The command then goes on without one.
-    if (const auto as_owner = token_.empty() ? answer : call(question); as_owner && as_owner->status == 200) {
+    if (const auto as_owner = token_.empty() ? answer : send(question); as_owner && as_owner->status == 200) {
       answer = as_owner;
     } else {
       token_.clear();
     }
     if (token_.empty()) root_token_ = read_local_token(file.replace_filename(front_end::root_token_name), *local_port);
-    if (answer->status == 401 && !root_token_.empty()) answer = call(question);
+    if (answer->status == 401 && !root_token_.empty()) answer = send(question);
     if (!answer) return answer;
   }
   peer_ = {.replica = member_of_answer(*answer, "replica"),
@@ -113,6 +119,18 @@ result<api::response> agent_client::greet() {
 }
 
 result<api::response> agent_client::call(const api::request& asked) const {
+  if (!*is_rejected_) {
+    auto answer = send(asked);
+    if (!answer || answer->status != 401 || !has_credentials()) return answer;
+    // Only the replica that the request was passed on to may lack the token.
+    if (const auto again = send({"GET", "/api/v1/caller"}); !again || again->status == 200) return answer;
+    *is_rejected_ = true;
+  }
+  return fail(errc::permission_denied,
+              "the login or the token is not accepted any more; MUSTER_TOKEN gives the command a token");
+}
+
+result<api::response> agent_client::send(const api::request& asked) const {
   curl::http_call request{.method = asked.method,
                           .url = url_ + asked.target,
                           .body = asked.body,
@@ -173,9 +191,18 @@ const agent_client* grid_address::agent_for_changes() const {
   return config::value_of(properties, "IceGridAdmin.Replica").empty() ? &*agent : nullptr;
 }
 
+void grid_address::warn_of_options_for_ice() const {
+  if (!properties.contains("IceGridAdmin.Password")) {
+    warn_of_unused_among(arguments, {"IceGridAdmin.Username"}, "at an agent without --password");
+  }
+  warn_of_unused_except(
+      arguments,
+      {config::agent_property, "Ice.Config", "IceGridAdmin.Username", "IceGridAdmin.Password", "IceGridAdmin.Replica"},
+      "at an agent, which is called over HTTP");
+}
+
 bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties) {
-  const bool has_file = properties.contains("Ice.Config") ||
-                        std::ranges::count(arguments, "Ice.Config", &property_arguments::value_type::first) != 0;
+  const bool has_file = properties.contains("Ice.Config") || has_argument(arguments, "Ice.Config");
   return has_ice_locator(arguments, properties) || (has_file && !properties.contains(config::agent_property));
 }
 
@@ -183,10 +210,16 @@ result<grid_address> find_grid(std::string_view program, const property_argument
                                agent_client::need needs) {
   auto properties = load_tool_properties(program, arguments);
   if (!properties) return fail(properties.error());
-  grid_address found{*std::move(properties), /*agent=*/std::nullopt};
+  grid_address found{*std::move(properties), /*agent=*/std::nullopt, arguments};
   if (is_configured_for_ice(arguments, found.properties)) {
     if (found.properties.contains(config::agent_property)) {
-      print_warning(program, "--agent is ignored, because Ice's configuration or --locator names a registry");
+      print_warning_once("--agent", "--agent is ignored, because Ice's configuration or --locator names a registry");
+    }
+    const auto locator = config::value_of(found.properties, "Ice.Default.Locator");
+    // Ice also reads forms that `parse_proxy` does not know, but all of them have options.
+    const auto parsed = config::parse_proxy(locator);
+    if (!locator.empty() && (parsed ? parsed->endpoints.empty() : locator.find(" -") == std::string::npos)) {
+      return fail(ice::explain_bad_locator(locator));
     }
     return found;
   }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -36,7 +38,8 @@ class agent_client {
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties, need needs = need::replica);
 
   /// Blocks, within a timeout. A change that waits for servers has none worth the name, so another thread should
-  /// meanwhile read: if the agent does not answer that, the change fails too.
+  /// meanwhile read: if the agent does not answer that, the change fails too. Once the credentials are rejected,
+  /// each call fails with `permission_denied`, and sends nothing.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
   [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
   [[nodiscard]] bool has_only_root_token() const noexcept { return !root_token_.empty(); }
@@ -47,6 +50,8 @@ class agent_client {
   agent_client() = default;
 
   [[nodiscard]] result<api::response> greet();
+  [[nodiscard]] result<api::response> send(const api::request& asked) const;
+  [[nodiscard]] bool has_credentials() const noexcept { return !token_.empty() || !login_.empty(); }
 
   std::string url_;
   std::string authority_file_;
@@ -55,16 +60,20 @@ class agent_client {
   std::string login_;       ///< in Base64; it wins over the token
   greeting peer_;
   std::stop_source silence_;
+  std::shared_ptr<std::atomic<bool>> is_rejected_{std::make_shared<std::atomic<bool>>(false)};
 };
 
 /// Where a command finds the grid.
 struct grid_address {
   config::property_map properties;
   std::optional<agent_client> agent;  ///< absent if Ice's configuration leads the way
+  property_arguments arguments{};     ///< the part of `properties` that is on the command line
 
   /// The agent, if applications can be changed through it. Otherwise that takes Ice: the user has named a locator or a
   /// replica, the grid is older than 0.4.0, or the user has no rights at the agent but may have some at the registry.
   [[nodiscard]] const agent_client* agent_for_changes() const;
+  /// Call it when the command has decided to use only the agent.
+  void warn_of_options_for_ice() const;
   [[nodiscard]] result<config::property_map> for_ice() const {
     return agent ? agent->complete_for_ice(properties) : properties;
   }

@@ -3,7 +3,9 @@
 #include <filesystem>
 #include <map>
 
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/grid/daemon/settings/ice_38_properties.hpp"
 #include "muster/grid/daemon/settings/process_properties.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
@@ -105,10 +107,41 @@ result<void> choose_instance_name(configuration& loaded, const config::start_opt
 void warn_of_unknown_ice_properties(configuration& loaded) {
   for (const auto& [name, value] : loaded.properties) {
     if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;
-    loaded.warnings.push_back(name + (config::is_property_of_ice_38(name)
-                                          ? " has no effect, because it is a property of Ice 3.8"
-                                          : " is not a property of Ice; check its spelling"));
+    loaded.warnings.push_back(name +
+                              (config::is_property_of_ice_38(name)
+                                   ? " has no effect, because it is a property of Ice 3.8 that has no translation here"
+                                   : " is not a property of Ice; check its spelling"));
   }
+}
+
+/// `overridden` has the defaults for which another source has a value. The command line names no file.
+void warn_of_overrides_by_environment(const property_arguments& arguments, const config::property_map& overridden,
+                                      const configuration& loaded) {
+  for (const auto& [name, value] : overridden) {
+    if (has_argument(arguments, name) || loaded.properties.at(name) == value) continue;
+    print_warning("muster agent",
+                  loaded.explain(fmt::format("{} from the environment variable ICE_CONFIG overrides the agent's own "
+                                             "'{}'; unset ICE_CONFIG if that file is for another program",
+                                             name, value)));
+  }
+}
+
+/// A tool's files may have the settings of other programs, so only its command line gets warnings.
+void translate_for_tool(const property_arguments& arguments, config::property_map& properties) {
+  std::vector<std::string> warnings;
+  config::translate_ice_38(properties, warnings);
+  for (const auto& argument : arguments) {
+    const auto& name = argument.first;
+    if (std::ranges::any_of(warnings, [&](const auto& warning) { return warning.starts_with(name); })) {
+      warn_of_unused(name, "unless it is a whole number, and no setting of Ice 3.7 overrides it");
+    } else if (properties.contains(name) && ice::is_unknown_to_ice(name)) {
+      warn_of_unused(name, config::is_property_of_ice_38(name) ? "in Ice 3.7" : "in Ice; check its spelling");
+    }
+  }
+  // Ice would warn of each.
+  std::erase_if(properties, [](const auto& one) {
+    return config::is_property_of_ice_38(one.first) && ice::is_unknown_to_ice(one.first);
+  });
 }
 
 }  // namespace
@@ -120,6 +153,8 @@ result<configuration> load_daemon_configuration(const property_arguments& argume
   auto added = defaults ? defaults(loaded->properties) : config::property_map{};
   if (!added) return fail(added.error().code, "{}", loaded->explain(added.error().message));
   loaded->properties.merge(*added);
+  if (!has_argument(arguments, "Ice.Config")) warn_of_overrides_by_environment(arguments, *added, *loaded);
+  config::translate_ice_38(loaded->properties, loaded->warnings);
   warn_of_unknown_ice_properties(*loaded);
   config::warn_of_unused_properties(loaded->properties, loaded->warnings);
   auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);
@@ -134,6 +169,7 @@ result<config::property_map> load_tool_properties(std::string_view program, cons
   auto loaded = load_configuration(arguments);
   if (!loaded) return fail(loaded.error());
   for (const auto& warning : loaded->sources.warnings()) print_warning(program, warning);
+  translate_for_tool(arguments, loaded->properties);
   // The file may be a registry's, whose plug-ins would find no facade here.
   return ice::without_registry_plugins(std::move(loaded->properties));
 }

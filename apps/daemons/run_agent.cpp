@@ -9,11 +9,13 @@
 
 #include <fmt/format.h>
 
+#include "apps/common/unused_options.hpp"
 #include "apps/daemons/agent_plan.hpp"
 #include "apps/daemons/node_process.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/settings/property_reference.hpp"
+#include "muster/ice/base/properties.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {
@@ -84,6 +86,40 @@ result<agent_plan> await_plan(std::string_view program, const config::agent_comm
   }
 }
 
+/// A shell may have exported a client's file. With its locator, the agent of a trial would not join its own replica.
+void ignore_exported_locator(std::string_view program, property_arguments& arguments) {
+  if (has_argument(arguments, "Ice.Config") || has_argument(arguments, "Ice.Default.Locator")) return;
+  const auto exported = ice::load_properties({}).value_or(config::property_map{});
+  if (!exported.contains("Ice.Default.Locator") || exported.contains("IceGrid.Registry.Client.Endpoints")) return;
+  print_warning(program,
+                "--dev is a grid of its own, so it ignores the locator from the environment variable "
+                "ICE_CONFIG; unset that variable for your commands too");
+  arguments.emplace_back("Ice.Default.Locator", "");
+}
+
+/// `own` has the properties that follow from the options, and `given` those that take precedence.
+void warn_of_unused_agent_options(const config::agent_command_line& line, const config::property_map& own,
+                                  const config::property_map& given) {
+  const auto& options = line.options;
+  const auto check = [&](bool is_typed, const char* option, const std::string& property) {
+    if (!is_typed || !given.contains(property) || given.at(property) == config::value_of(own, property)) return;
+    warn_of_unused(option, fmt::format("on {}, which is set explicitly", property));
+  };
+  check(!options.name.empty(), "--name", "IceGrid.Node.Name");
+  check(!options.join.empty(), "--join", "Ice.Default.Locator");
+  check(!options.zone.empty(), "--zone", "Muster.Agent.Meta.zone");
+  check(!options.services.empty(), "--services", "Muster.Agent.Services.Directory");
+  check(options.requires_token, "--require-token", "Muster.Agent.Http.RequireToken");
+  check(options.runs_programs, "--run-programs", "Muster.Node.RunsPrograms");
+  if (options.runs_scripts && options.services.empty() && !given.contains("Muster.Agent.Services.Directory")) {
+    warn_of_unused("--script-checks", "without --services");
+  }
+  for (const auto& pair : options.meta) {
+    if (!options.zone.empty() && pair.starts_with("zone=")) warn_of_unused("--meta " + pair, "with --zone");
+  }
+  warn_of_unused_among(line.properties, {"IceGridAdmin."}, "on an agent");
+}
+
 }  // namespace
 
 int run_agent(std::string_view program, const std::vector<std::string>& arguments) {
@@ -107,10 +143,16 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   if (const auto created = needs_folder_first ? folder.create() : result<void>{}; !created) {
     return fail_start(program, created.error());
   }
+  if (!line->start.warns_of_security) warn_of_unused("--nowarn", "on an agent");
+  if (line->options.is_dev) ignore_exported_locator(program, line->properties);
   line->start.warns_of_security = false;  // the greeting says whom the agent trusts
   const auto load = [&](agent_plan& adapted) {
     return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start, [&](const auto& given) {
-      return consider_properties(adapted, given).map([&] { return properties_of(adapted, given); });
+      return consider_properties(adapted, given).map([&] {
+        auto own = properties_of(adapted, given);
+        warn_of_unused_agent_options(*line, own, given);
+        return own;
+      });
     });
   };
   const auto loaded = load(*plan);
@@ -118,6 +160,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   const auto parsed = config::read_node_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
   if (plan->options.prints_config) {
+    for (const auto& warning : loaded->warnings) print_warning(program, loaded->explain(warning));
     for (const auto& [name, value] : loaded->properties) {
       if (name != "Ice.Config" && name != "Ice.ProgramName") fmt::print("{}={}\n", name, escaped_value(value));
     }

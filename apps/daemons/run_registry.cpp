@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "apps/common/unused_options.hpp"
 #include "apps/daemons/registry_command_line.hpp"
 #include "apps/daemons/registry_process.hpp"
 #include "apps/subcommands.hpp"
@@ -20,6 +21,7 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
     case action::run: break;
   }
 
+  warn_of_unused_among(line->properties, {"IceGridAdmin."}, "on a registry");
   const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::registry, line->start);
   if (!loaded) return fail_start(program, loaded.error());
   const auto parsed = config::read_registry_settings(loaded->properties, line->start);

@@ -930,6 +930,7 @@ components:
         system: {type: string}
         processors: {type: integer}
         data_directory: {type: string}
+        zone: {type: [string, "null"]}
         problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
     Server:
       type: object

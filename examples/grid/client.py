@@ -6,7 +6,11 @@ from pathlib import Path
 
 import Ice
 
-Ice.loadSlice("", [str(Path(__file__).with_name("Hello.ice"))])
+SLICE_FILES = [str(Path(__file__).with_name("Hello.ice"))]
+if Ice.intVersion() >= 30800:
+    Ice.loadSlice(SLICE_FILES)
+else:
+    Ice.loadSlice("", SLICE_FILES)
 import Demo  # noqa: E402
 
 with Ice.initialize(sys.argv) as communicator:
@@ -15,4 +19,4 @@ with Ice.initialize(sys.argv) as communicator:
     try:
         print(Demo.HelloPrx.uncheckedCast(communicator.stringToProxy("hello")).greet("world"))
     except Ice.LocalException as failure:
-        sys.exit(f"client.py: the object hello does not answer: {failure.ice_id()}")
+        sys.exit(f"client.py: the object hello does not answer: {type(failure).__name__}")

@@ -7,7 +7,11 @@ from pathlib import Path
 
 import Ice
 
-Ice.loadSlice("", [str(Path(__file__).with_name("Hello.ice"))])
+SLICE_FILES = [str(Path(__file__).with_name("Hello.ice"))]
+if Ice.intVersion() >= 30800:
+    Ice.loadSlice(SLICE_FILES)
+else:
+    Ice.loadSlice("", SLICE_FILES)
 import Demo  # noqa: E402
 
 

@@ -108,7 +108,7 @@ class ReplicaTest(unittest.TestCase):
                          sum(table["records"] for table in report("db", "stat", restored)["tables"].values()))
         counts = report("db", "export", restored, file)["counts"]
         self.assertEqual(counts["applications"], 1)
-        self.assertEqual(muster("db", "export", restored, "-", "--json"), Path(file).read_text())
+        self.assertEqual(run(MUSTER, "db", "export", restored, "-", "--json").stdout, Path(file).read_text())
         for outcome in ("imported", "unchanged"):
             self.assertEqual(report("db", "import", file, imported),
                              {"database": imported, "outcome": outcome, "counts": counts, "skipped": []})

@@ -12,8 +12,8 @@ from support.grid import PATIENCE_S
 SOURCES = pathlib.Path(__file__).resolve().parents[2]
 
 
-def control(name, relations=""):
-    return f"Package: {name}\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: none\n{relations}"
+def control(name, relations="", version="1"):
+    return f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: none\nDescription: none\n{relations}"
 
 
 class SetupTest(unittest.TestCase):
@@ -42,15 +42,15 @@ class SetupTest(unittest.TestCase):
         return subprocess.run(line, shell=True, cwd=self.root, env=self.environment, capture_output=True, text=True,
                               timeout=PATIENCE_S, check=check)
 
-    def offer(self, name, relations=""):
-        self.write(f"{name}/DEBIAN/control", control(name, relations)).parent.chmod(0o755)
-        self.write(f"{name}/usr/lib/{name}.txt", "")
+    def offer(self, name, relations="", version="1"):
+        self.write(f"{name}/DEBIAN/control", control(name, relations, version)).parent.chmod(0o755)
+        self.write(f"{name}/usr/lib/{name}.txt", version)
         self.shell(f"dpkg-deb --root-owner-group --build {name} archive")
 
-    def set_up(self, wanted, installed):
+    def set_up(self, wanted, installed, version="1"):
         self.write("tools/packages.txt", f"[build]\n{wanted}\n")
-        self.write("dpkg/status", control(installed, "Status: install ok installed\n"))
-        self.shell("cd archive && dpkg-scanpackages . >Packages && apt-get update")
+        self.write("dpkg/status", control(installed, "Status: install ok installed\n", version))
+        self.shell("cd archive && dpkg-scanpackages --multiversion . >Packages && apt-get update")
         return self.shell("./dev setup build", check=False)
 
     def actions(self):
@@ -67,6 +67,31 @@ class SetupTest(unittest.TestCase):
         self.assertCountEqual(os.listdir(self.root / "build/boost/usr/lib"),
                               ["libboost1.81-dev.txt", "libboost-json1.81-dev.txt"])
         self.assertEqual(self.shell("./dev setup build").stderr, "All packages are installed for: build\n")
+
+    def test_a_later_boost_is_accepted(self):
+        for version in ("1.74", "1.88", "1.92"):
+            self.offer(f"libboost{version}-dev")
+            self.offer(f"libboost-json{version}-dev")
+        for installed, expected in (("libboost1.88-dev", "1.88"), ("other", "1.92")):
+            self.set_up("libboost-json1.81-dev", installed)
+            self.assertEqual(self.actions(), [f"Inst libboost-json{expected}-dev"])
+
+    def test_ice_3_8_stays_and_3_7_is_unpacked_beside_it(self):
+        self.offer("libzeroc-ice3.7")
+        self.offer("libzeroc-ice-dev", "Depends: libzeroc-ice3.7\n", "3.7.8")
+        self.offer("libzeroc-ice-dev", version="3.8.3")
+        result = self.set_up("libzeroc-ice-dev", "libzeroc-ice-dev", "3.8.3")
+        self.assertEqual((result.returncode, self.actions()), (0, ["Inst libzeroc-ice3.7"]), result.stderr)
+        self.assertEqual((self.root / "build/ice/usr/lib/libzeroc-ice-dev.txt").read_text(), "3.7.8")
+        self.assertEqual(self.shell("./dev setup build").stderr, "All packages are installed for: build\n")
+
+    def test_without_ice_3_7_it_names_the_alternatives_before_it_installs_anything(self):
+        self.offer("cmake")
+        self.offer("libzeroc-ice-dev", version="3.8.3")
+        for installed in ("libzeroc-ice-dev", "other"):
+            result = self.set_up("cmake\nlibzeroc-ice-dev", installed, "3.8.3")
+            self.assertEqual((result.returncode, self.actions()), (1, []))
+            self.assertRegex(result.stderr, "tarball.*only the library")
 
     def test_a_group_whose_comment_names_another_group_is_not_unknown(self):
         self.write("tools/packages.txt", "[build] # includes [library]\n")

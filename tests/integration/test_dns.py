@@ -25,6 +25,7 @@ class DnsTest(ServiceTest):
                 ("web.service.consul", "A", ["192.0.2.1"]), ("WEB.service.dc1.grid.example", "AAAA", ["2001:db8::1"]),
                 ("v1.2.web.service.consul", "SRV", [first]), ("c0000201.addr.dc1.consul", "A", ["192.0.2.1"]),
                 ("_web._tcp.service.consul", "SRV", [f"1 1 80 20010db8{1:024}.addr.dc1.consul.", first]),
+                ("web.service.dc1.dc.consul", "A", ["192.0.2.1"]), ("_web._v1.2.dc1.dc.consul", "SRV", [first]),
                 ("_web._v1.2.dc1.consul", "SRV", [first]), ("_web._tcp.consul", "A", ["192.0.2.1"]),
                 ("till-1.Till.service.consul", "SRV", ["1 1 80 host.example."]),
                 ("till-1.Till.service.consul", "A", ["host.example."])):

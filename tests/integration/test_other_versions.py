@@ -2,36 +2,68 @@
 
 import http.client
 import json
+import re
 import struct
 import unittest
 
 import Ice
+from support.certificates import Authority
 from support.commands import muster, run
 from support.descriptors import application, server
 from support.grid import MUSTER, wait_until
+from support.ice_client import locator_of
+from support.namespaces import Namespaces
 from support.node_test import NodeTest
 from support.nodes import NodeGrid
+from support.privileges import needs_namespaces
 
 CONNECTION = ("CloseTimeout", "ConnectTimeout", "EnableIdleCheck", "IdleTimeout", "InactivityTimeout", "MaxDispatches")
 ADAPTER = ("PublishedHost", "MaxConnections", "AllowedOrigins", *(f"Connection.{name}" for name in CONNECTION))
 PROCESS = ("Ice.Trace.Dispatch", "Ice.Warn.Executor", *(f"Ice.Admin.{name}" for name in ADAPTER),
            *(f"Ice.Connection.{side}.{name}" for side in ("Client", "Server") for name in CONNECTION))
+TRANSLATED = (r"(Ice.Connection.Client|IceGrid.Registry.(Client|Server).Connection).(IdleTimeout|EnableIdleCheck)|"
+              r"Ice.Connection.Client.(Close|Connect)Timeout|IceGrid.Registry.(Client|Server|Internal).PublishedHost")
 
 
 class OtherVersionsTest(NodeTest):
-    def test_the_properties_of_ice_3_8_get_a_warning_each_and_prevent_no_start(self):
+    def test_each_property_of_ice_3_8_is_translated_or_gets_a_warning(self):
+        def values(names):
+            return {name: "localhost" if name.endswith("Host") else 60 for name in (*names, *PROCESS)}
         of_registry = [f"IceGrid.Registry.{adapter}.{name}" for name in ADAPTER
                        for adapter in ("Client", "Server", "Internal", "Discovery")]
         of_node = [f"IceGrid.Node.{name}" for name in ADAPTER]
-        master = self.grid.add("Master").start(**dict.fromkeys([*of_registry, *PROCESS], 1), **{
+        master = self.grid.add("Master").start(**values(of_registry), **{
             "IceGrid.Registry.ReplicaSessionTimeout": 0, "IceGrid.Registry.Client.ThreadPool.SizeMax": -1,
             "IceGrid.Registry.PermissionsVerifier.Locator.ConnectionCached": 1})
-        node = self.grid.add_node("node1").start(**dict.fromkeys([*of_node, *PROCESS], 1))
+        node = self.grid.add_node("node1").start(**values(of_node))
         for member, names in ((master, of_registry), (node, of_node)):
             lines = member.log().splitlines()
             self.assertNotIn("spelling", member.log())
-            for name in (*names, *PROCESS):
-                self.assertTrue(any(name in line and "no effect" in line for line in lines), name)
+            for name in values(names):
+                has_warning = any(name in line and "no effect" in line for line in lines)
+                self.assertNotEqual(has_warning, bool(re.fullmatch(TRANSLATED, name)), name)
+        registry = locator_of(self.grid.client()).getLocalRegistry()
+        self.assertEqual(registry.getSessionTimeout(), 60)
+        self.assertEqual([one.getInfo().host for one in registry.ice_getEndpoints()], ["localhost"])
+
+    @needs_namespaces
+    def test_a_certificate_for_the_hosts_name_works_on_all_interfaces_with_a_client_that_checks_names(self):
+        authority = Authority(self.grid.directory, "grid")
+        certificate, key = authority.issue_for_hosts("master", "DNS:localhost")
+        master = self.grid.add("Master")
+        self.enterContext(Namespaces()).add(master)
+        prefix = [*master.prefix, "unshare", "--uts", "sh", "-c", 'hostname localhost && exec "$@"', "sh"]
+        master.properties = {"IceSSL.CertFile": certificate, "IceSSL.KeyFile": key, "IceSSL.VerifyPeer": 0,
+                             "IceGrid.Registry.Client.Endpoints": "ssl -p 4061"}
+
+        def list_replicas(host):
+            return run(*master.prefix, MUSTER, "replicas", "list", f"--IceSSL.CAs={authority.path('ca.pem')}",
+                       "--IceSSL.CheckCertName=1", "--locator", f"{self.grid.instance}/Locator:ssl -h {host} -p 4061")
+        for checks_names in (0, 1):
+            master.start(f"--IceSSL.CheckCertName={checks_names}", wait=False, prefix=prefix)
+            wait_until(lambda: "Master" in list_replicas("localhost").stdout, "the client reaches a published endpoint")
+            self.assertIn("TLS", list_replicas(master.host).stderr)
+            master.stop()
 
     def test_under_a_stock_name_version_prints_the_version_of_ice_on_standard_error(self):
         for name in ("icegridnode", "icegridregistry"):

@@ -113,9 +113,13 @@ class OutputTest(RunTest):
 
     def test_the_last_lines_are_there_just_after_a_rotation(self):
         self.start_server(Muster__Node__OutputSizeMax=1)
-        self.run_script("seq 400000; touch written; step 1; echo last")
+        self.run_script("step 0; seq 400000; step 1; echo last")
         output = self.agent.data / "output"
-        wait_until(lambda: (self.folder / "written").exists() and (output / "web-1.out.1").exists(), "it is rotated")
+        self.agent.suspend()  # a rotation during the output may cut a line
+        (self.folder / "0").touch()
+        wait_until(lambda: (output / "web-1.out").read_text().endswith("\n400000\n"), "all is written")
+        self.agent.resume()
+        wait_until(lambda: (output / "web-1.out.1").exists(), "it is rotated")
         (self.folder / "1").touch()
         wait_equal(lambda: self.muster("logs", "web", "-n", 1), "last\n")
         self.assertEqual(self.muster("logs", "web", "-n", 20001).split(), [*map(str, range(380001, 400001)), "last"])

@@ -123,7 +123,7 @@ class PromotionTest(unittest.TestCase):
                                     f"--Ice.Default.Locator={absent_locator}"],
                                    capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(no_master.returncode, 1)
-        self.assertRegex(no_master.stderr, r"\Amuster db diverged: error: the master cannot be reached: .*\n\Z")
+        self.assertRegex(no_master.stderr, r"\Amuster db diverged: error: the master cannot be reached at .*\n\Z")
         no_match = subprocess.run([MUSTER, "db", "diverged", tails[0], "--apply", "--only", "900,901"],
                                   capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual((no_match.returncode, no_match.stdout), (1, ""))

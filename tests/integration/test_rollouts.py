@@ -224,7 +224,8 @@ class OptionsTest(RolloutTest):
         self.run_web(*options, "--env", "B=1")
         self.assertIn("Nothing has changed", self.muster("run", "web", "--keep", "--tag", "x"))
         self.assertEqual(self.muster("run", "web", "--keep", "--env", "B=2", "--tag", "y", "--print"),
-                         self.run_web(*options, "--env", "B=2", "--tag", "y", "--print"))
+                         self.muster("run", "web", "--check", "/health", *options, "--env", "B=2", "--tag", "y",
+                                     "--print", "--", *GATED))
 
     def test_a_rollback_brings_back_the_copies_of_a_forgotten_option(self):
         self.run_web("--copies", 3)

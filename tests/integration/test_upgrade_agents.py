@@ -403,7 +403,7 @@ class UpdateWith040Test(AgentsTest):
         self.start_pair(MUSTER, RELEASED_0_4)
         (self.folder / "env").touch()
         self.assertIn("too old", self.run_web("red", "--on", "n", "--env-file", "env", status=1))
-        printed = self.run_web("red", "--on", "a", "--env-file", "env", "--print")
+        printed = self.command_of(MUSTER, "run", "web", "--on", "a", "--env-file", "env", "--print", "--", "./web")
         (self.folder / "web.xml").write_text(printed.replace('node name="a"', 'node name="n"'))
         self.assertIn("too old", self.command_of(MUSTER, "app", "sync", "web.xml", status=1))
         plain, self.agent = self.agent, self.server

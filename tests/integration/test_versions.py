@@ -64,7 +64,8 @@ class VersionTest(ProgramTest):
         pid = self.servers("pid")
         self.assertEqual(self.run_web(*change, "--dry-run"),
                          f"web would change:\n  ~ folder: {self.folder} -> /\n  ~ variable MOOD: good -> better\n")
-        (self.folder / "web.xml").write_text(self.run_web(*change, "--print"))
+        printed = self.run_web(*change, "--print").removesuffix("muster: warning: --delay has no effect with --print\n")
+        (self.folder / "web.xml").write_text(printed)
         difference = self.muster("app", "diff", "web.xml")
         self.assertIn('["MOOD=good"] -> ["MOOD=better"]', difference)
         self.assertNotIn("s3cret", difference)

@@ -45,9 +45,11 @@ write_client_config() {
   cat >"$data/client.conf" <<TXT
 # Written by ./dev run at each start, for clients, icegridadmin and muster app.
 Ice.Default.Locator=$locator
-IceGridAdmin.Username=me
-IceGridAdmin.Password=any
 TXT
+  # A client of Ice 3.8 refuses a file with these properties.
+  if /usr/bin/python3 -E -c 'import sys, Ice; sys.exit(Ice.intVersion() >= 30800)'; then
+    printf 'IceGridAdmin.%s\n' Username=me Password=any >>"$data/client.conf"
+  fi
 }
 
 # Runs until no replica is left. Ctrl-C exits through the traps.

@@ -8,8 +8,8 @@ Installs the missing packages of tools/packages.txt with apt. That file names th
 package-test, arm, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it with the
 groups that they need.
 
-It never removes a package. If another version of Boost is in the way, it unpacks Boost in build/boost instead. For any
-other conflict it names the packages and stops.
+It never removes a package. If an older Boost or a newer Ice is in the way, it unpacks Muster's version in build/boost or
+build/ice instead. For any other conflict it names the packages and stops.
 
 On a machine without apt it installs nothing. It lists the programs and libraries that are missing, if there are any.
 TXT
@@ -17,7 +17,13 @@ TXT
 
 has_apt() { command -v apt-get >/dev/null; }
 is_installed() { [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]; }
-is_present() { is_installed "$1" || is_in_own_boost "$1"; }
+is_present() { # is_present PACKAGE
+  if must_be_ice_37 "$1"; then
+    [[ $(installed_versions "$1") == *' 3.7.'* ]] || is_unpacked_in "$own_ice" "$1"
+  else
+    is_installed "$1" || is_unpacked_in "$own_boost" "$1"
+  fi
+}
 
 # By default sudo drops the variables that name a proxy.
 as_root() {
@@ -39,6 +45,7 @@ find_missing() { # find_missing GROUP...
   missing=()
   while read -r -a names; do
     found=''
+    [[ ${names[0]} != libboost*1.81-dev ]] || read -r -a names <<<"$(boost_alternatives "${names[0]}")"
     for name in "${names[@]}"; do is_present "$name" && found=yes && break; done
     [ -z "$found" ] || continue
     # Asking apt may take seconds, so ask only where there is a choice.
@@ -66,13 +73,15 @@ with_current_lists() {
 }
 
 install_missing() { # install_missing GROUP...
-  local conflicts boost_headers=()
+  local conflicts boost_headers=() ice_packages=()
+  [[ $* != *test* && $* != *replication* ]] || is_for_tests=yes
   find_missing "$@"
   [ ${#missing[@]} -gt 0 ] || return 0
   if ! has_package_lists; then
     fetch_package_lists
     find_missing "$@" # the lists show which alternative is available
   fi
+  set_ice_aside
   conflicts=$(planned Remv | xargs)
   if [[ $conflicts == *libboost* ]]; then
     report "dev: Muster's Boost is unpacked in $own_boost, because installing it would remove $conflicts"
@@ -86,7 +95,8 @@ install_missing() { # install_missing GROUP...
     with_current_lists "Installing ${#missing[@]} packages: ${missing[*]}" build/log/setup.log \
       apt install -y --no-remove --no-install-recommends "${missing[@]}"
   fi
-  [ ${#boost_headers[@]} -eq 0 ] || unpack_boost "${boost_headers[@]}"
+  [ ${#boost_headers[@]} -eq 0 ] || unpack_library "$own_boost" "${boost_headers[@]}"
+  [ ${#ice_packages[@]} -eq 0 ] || unpack_library "$own_ice" "${ice_packages[@]}"
 }
 
 # CMake looks for the libraries, because it knows where the user has put them.
@@ -105,7 +115,7 @@ check_without_apt() { # check_without_apt GROUP...
 setup() { # setup GROUP...
   if has_apt; then
     with_lock setup install_missing "$@"
-    show_own_boost_to_cmake
+    use_own_libraries
   else
     check_without_apt "$@"
   fi

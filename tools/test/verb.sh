@@ -19,7 +19,8 @@ that was left out.
                      seeds         some hundred more seeds of each simulation, and the tests that plant defects in them
                      upgrades      users' programs of earlier releases, and this build beside the released muster. That
                                    is built once from the git history, and kept in ~/.cache/muster
-                     peers         Consul, Traefik, Prometheus, Kubernetes and OpenTelemetry from conda-forge, by micromamba
+                     peers         Consul, Traefik, Prometheus, Kubernetes and OpenTelemetry from conda-forge, by micromamba;
+                                   and Ice 3.8 from Debian unstable
                      subprojects   the library as a part of another project, and built without Ice
                      arm           the library, cross-compiled for aarch64, under qemu-user
                      packages      the Debian packages; and, for root, the tarball on Debian 13 and the units under systemd
@@ -129,6 +130,7 @@ test_selection() { # test_selection EXCLUDED_REGEX ARGUMENT...
 
   setup build test
   need_test_servers
+  [ -z "$peers" ] || need_ice_38
   [[ ${presets[*]} != *san* ]] || setup clang
   [[ ${presets[*]} != *library* ]] || need_newest_toolchain
   for preset in "${presets[@]}"; do
@@ -150,7 +152,7 @@ run_selected_tests() {
   [[ $selected != *peers_opentelemetry* ]] || need_opentelemetry
   ! grep -qE "$tests_with_released" <<<"$selected" || need_released_programs
   step "Testing ${presets[*]}${as_user:+ as an ordinary user}"
-  show_own_boost_to_compilers
+  show_own_libraries_to_compilers
   export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
   export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
   export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1}

@@ -111,6 +111,22 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
   }
 }
 
+/// The targets apply to all files, so one is unknown only if no file has it.
+void check_targets(const config::app_command_line& line, const std::vector<planned_change>& changes, report& out) {
+  for (const planned_change& change : changes) {
+    if (!change.after) continue;
+    auto unknown = change.after->unknown_targets;
+    for (const planned_change& other : changes) {
+      std::erase_if(unknown,
+                    [&](const auto& one) { return std::ranges::count(other.after->unknown_targets, one) == 0; });
+    }
+    const auto intended = api::check_unknown_targets(unknown, change.before, change.after->expanded);
+    if (intended) continue;
+    line.verb == config::app_verb::diff ? out.warn(intended.error().message)
+                                        : report_refusal(change, intended.error(), out);
+  }
+}
+
 /// The copy may show a change that is not acknowledged, such as an earlier attempt at the same command.
 void report_if_unconfirmed(const grid_connection& grid, report& out) {
   const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
@@ -232,6 +248,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   registry_access access{line, line.is_dry_run ? purpose::for_reading : purpose::for_writing};
   auto files = read_valid_files(line.files, access.reader_options(), out);
   if (out.has_errors()) return;
+  access.warn_of_unused_template_options(/*needs_no_registry=*/false);
   const auto stored = access.copy_applications();
   if (!stored) return out.add_error(stored.error());
   const auto& grid = **access.connect();
@@ -239,6 +256,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
   check_on_copy(line, *changes, *stored, grid, out);
+  if (!out.has_errors()) check_targets(line, *changes, out);
   if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, grid, out);
   if (out.has_errors() && !line.is_dry_run) report_if_unconfirmed(grid, out);
   if (out.has_errors()) return;

@@ -87,6 +87,7 @@ void report_application(json::object tree, const IceGrid::ApplicationDescriptor&
 std::vector<valid_file> check_files(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_reading};
   auto files = read_valid_files(line.files, access.reader_options(), out);
+  if (!out.has_errors()) access.warn_of_unused_template_options(/*needs_no_registry=*/true);
   for (const valid_file& file : files) {
     // Warn if the file uses a replica group that it does not define.
     if (const auto checked = catalog::check_groups_exist(/*current=*/{}, file.expanded, file.application->name);

@@ -1,6 +1,7 @@
 #include "apps/commands/app/registry_access.hpp"
 
 #include "apps/common/application_file.hpp"
+#include "apps/common/unused_options.hpp"
 #include "muster/grid/catalog/transfer/registry_data.hpp"
 
 namespace muster::apps::app {
@@ -8,6 +9,7 @@ namespace muster::apps::app {
 result<grid_connection*> registry_access::connect() {
   if (connection_) return connection_.get();
   if (const auto* agent = login_->address() ? login_->address()->agent_for_changes() : nullptr) {
+    login_->address()->warn_of_options_for_ice();
     connection_ = connect_by_http(*agent, purpose_);
   } else if (const auto& session = login_->client()) {
     connection_ = connect_by_ice(*session);
@@ -29,12 +31,22 @@ result<catalog::state> registry_access::copy_applications() {
 descriptor::xml::options registry_access::reader_options() {
   auto options = descriptor::xml::options_from(line_.targets_and_variables);
   options.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {
+    has_read_templates_ = true;
     if (!line_.default_templates.empty()) return read_default_templates(line_.default_templates);
     auto defaults = connect().and_then(&grid_connection::default_templates);
     if (!defaults) defaults.error().message += " (--default-templates FILE reads them from a file)";
     return defaults;
   };
   return options;
+}
+
+void registry_access::warn_of_unused_template_options(bool needs_no_registry) const {
+  if (!has_read_templates_ && !line_.default_templates.empty()) {
+    warn_of_unused("--default-templates", "on files that do not import the default templates");
+  }
+  if (needs_no_registry && !(has_read_templates_ && line_.default_templates.empty())) {
+    warn_of_unused_except(line_.properties, {}, "on files that need no templates from the registry");
+  }
 }
 
 }  // namespace muster::apps::app

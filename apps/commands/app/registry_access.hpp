@@ -31,12 +31,15 @@ class registry_access {
   /// the default templates, the reader gets them from the file given with `--default-templates`, or else from the
   /// registry.
   [[nodiscard]] descriptor::xml::options reader_options();
+  /// Call it after all files are read. With `needs_no_registry`, the command would connect only for the templates.
+  void warn_of_unused_template_options(bool needs_no_registry) const;
 
  private:
   const config::app_command_line& line_;
   const ice::admin_client::purpose purpose_;
   std::optional<registry_login> login_;  ///< never empty
   std::unique_ptr<grid_connection> connection_;
+  bool has_read_templates_{false};
 };
 
 }  // namespace muster::apps::app

@@ -24,8 +24,8 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
       }
       continue;
     }
-    files.push_back(
-        {path, std::make_shared<IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)), std::move(expanded)});
+    files.push_back({path, std::make_shared<IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)),
+                     std::move(expanded), std::move(loaded->unknown_targets)});
   }
   return files;
 }

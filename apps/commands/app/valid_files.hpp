@@ -14,6 +14,7 @@ struct valid_file {
   std::string path;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> application;
   descriptor::contents expanded;  ///< `application` with its templates and variables expanded
+  std::vector<std::string> unknown_targets{};
 };
 
 /// Reads and validates each file separately. Reports all warnings and errors, and returns the files without errors.

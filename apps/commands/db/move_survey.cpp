@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "apps/common/configuration.hpp"
+#include "apps/common/unused_options.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/grid/ice/move/obstacles.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -25,6 +26,7 @@ result<configurations> load_stock_files(const std::vector<std::string>& files) {
       return fail(errc::invalid_argument, "'{}' lacks IceGrid.Registry.Client.Endpoints, so it is no registry's", file);
     }
     const auto name = ice::stock_replica_name(*properties);
+    if (out.contains(name)) warn_of_unused("--icegrid-config", "if a later file is for the same replica, here " + name);
     out[name] = *std::move(properties);
   }
   return out;

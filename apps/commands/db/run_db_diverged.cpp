@@ -7,6 +7,7 @@
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/common/print_result.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/deployment/server_changes.hpp"
@@ -37,6 +38,7 @@ result<std::size_t> apply_again(const grid_address& grid, std::span<const catalo
   if (agent == nullptr) {
     return grid.for_ice().and_then([&](const auto& properties) { return ice::reapply(changes, properties, report); });
   }
+  grid.warn_of_options_for_ice();
   std::size_t applied_count = 0;
   for (std::size_t index = 0; index < changes.size(); ++index) {
     const auto outcome = operate::send_change(*agent, changes[index]);
@@ -199,6 +201,7 @@ int discard_diverged(const config::show_diverged_tail& command) {
 }  // namespace
 
 int run(const config::show_diverged_tail& command) {
+  if (!command.should_apply) warn_of_unused_except(command.properties, {}, "without --apply");
   if (command.should_discard) return discard_diverged(command);  // also if the file is damaged
   const auto content = os::read_file(command.file, tail_bytes_max);
   if (!content) return fail_diverged(content.error());
@@ -218,6 +221,10 @@ int run(const config::show_diverged_tail& command) {
     return fail_diverged({errc::not_found, fmt::format("--only {}: no such change; the file has changes {} to {}",
                                                        fmt::join(command.only, ","), tail->entries.front().number,
                                                        tail->entries.back().number)});
+  }
+  for (const auto number : command.only) {
+    if (std::ranges::any_of(tail->entries, [&](const auto& entry) { return entry.number.value() == number; })) continue;
+    warn_of_unused(fmt::format("--only {}", number), "on a file without that change");
   }
   report.add_line(fmt::format("{} of {} changes that replica '{}' dropped in favour of term {}", changes.size(),
                               tail->entries.size(), tail->replica, tail->master_term));

@@ -6,6 +6,7 @@
 #include "apps/commands/db/move_survey.hpp"
 #include "apps/commands/registry_login.hpp"
 #include "apps/common/print_result.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/catalog/transfer/text_format.hpp"
@@ -86,6 +87,7 @@ result<void> export_data(const config::export_database& command) {
   const bytes content =
       (command.is_for_icegriddb ? ice::write_icegriddb_file : exported_text)(holder->communicator(), *state);
   if (command.file == "-") {
+    if (command.writes_json) warn_of_unused("--json", "on an export to standard output");
     fmt::print("{}", std::string{content.begin(), content.end()});
     return {};
   }
@@ -114,6 +116,7 @@ result<transfer::registry_data> read_source(const config::import_database& comma
                   command.source, locator.error().message);
     }
     auto properties = command.properties;
+    if (has_argument(properties, "Ice.Default.Locator")) warn_of_unused("--Ice.Default.Locator", "with --from-icegrid");
     properties.emplace_back("Ice.Default.Locator", command.source);
     registry_login login{std::move(properties), ice::admin_client::purpose::for_reading};
     if (!login.client()) return fail(login.client().error());

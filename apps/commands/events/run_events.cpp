@@ -7,6 +7,7 @@
 #include "apps/commands/events/grid_events.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/common/configuration.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/json_output.hpp"
 #include "muster/base/log_line.hpp"
@@ -98,6 +99,7 @@ int run(const config::run_events& command) {
     options->since_time = api::to_time_text(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
   }
   if (options->is_remote) return print_remote_events(*options);
+  if (!options->database.empty()) warn_of_unused_except(options->properties, {}, "with a database's directory");
   if (options->database.empty()) {
     const auto properties = load_tool_properties("muster events", options->properties);
     if (!properties) return fail_events_command(properties.error().message, /*exit_code=*/1);
@@ -114,6 +116,7 @@ int run(const config::run_events& command) {
   if (const auto checked = os::check_event_directory(options->database); !checked) {
     return fail_events_command(checked.error().message, /*exit_code=*/1);
   }
+  warn_of_unused_except(options->properties, {"Ice.Config", "IceGrid.Registry.LMDB.Path"}, "on a replica's own files");
   return print_events(*options);
 }
 

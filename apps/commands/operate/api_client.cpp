@@ -58,6 +58,7 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use, 
   names_replica_ = grid && !config::value_of(grid->properties, "IceGridAdmin.Replica").empty();
   if (grid && is_answered_at_agent(*grid, use)) {
     agent_ = &*grid->agent;
+    grid->warn_of_options_for_ice();
     can_pass_to_master_ = agent_->peer().takes_changes && !agent_->peer().master.empty() && !names_replica_;
   } else {
     session_ = &login_.client();

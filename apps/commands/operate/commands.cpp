@@ -23,11 +23,12 @@ json::value without_drift(json::value status) {
   return status;
 }
 
-void watch_status(const command_line& line, std::optional<api_client>& registry) {
+result<int> watch_status(const command_line& line, std::optional<api_client>& registry) {
   const bool redraws = is_terminal() && !line.writes_json;
   json::value shown;
   do {
     const auto status = registry->call("GET", {"status"});
+    if (!status && status.error().code == errc::permission_denied) return fail(status.error());
     const auto current = status ? without_drift(*status) : json::value(status.error().message);
     if (std::exchange(shown, current) != current || redraws) {
       if (redraws) fmt::print("\033[H\033[J");
@@ -36,6 +37,7 @@ void watch_status(const command_line& line, std::optional<api_client>& registry)
     }
     if (!status) registry.emplace(line.properties);
   } while (pause_while_read(std::chrono::seconds{1}));
+  return 0;
 }
 
 void warn_of_next_start(const command_line& line, const json::value& server) {
@@ -99,10 +101,7 @@ result<int> show_status(const command_line& line) {
   std::optional<api_client> registry{std::in_place, line.properties};
   const auto status = registry->call("GET", {"status"});
   if (!status) return fail(status.error());
-  if (line.follows) {
-    watch_status(line, registry);
-    return 0;
-  }
+  if (line.follows) return watch_status(line, registry);
   fmt::print("{}", line.writes_json ? json_line(*status) : status_view(*status));
   return status->at("problems").as_array().empty() ? 0 : status_with_problems;
 }

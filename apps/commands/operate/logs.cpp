@@ -7,6 +7,7 @@
 #include "apps/commands/operate/log_printer.hpp"
 #include "apps/commands/operate/log_sources.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/node/protocol/inspection.hpp"
 
@@ -43,6 +44,9 @@ class log_follower {
       lines_.add(text);
     }
     has_text_ |= has_news;
+    if (has_news && line_.follows && line_.shows_times && file_ != node_protocol::journal_log) {
+      warn_of_unused("--timestamps", "on servers that write their files themselves");
+    }
     if (!line_.follows || !has_news) lines_.flush(/*ends_them=*/!line_.follows);
     return {};
   }
@@ -103,6 +107,11 @@ result<int> print_logs(const command_line& line, const api_client& registry,
   std::list<log_follower> followers;
   do {
     const auto sources = select();
+    // Without a file to read, no other call would notice that the session is lost.
+    if (const auto caller = sources.empty() ? registry.call("GET", {"caller"}) : json::value{};
+        !caller && caller.error().code == errc::permission_denied) {
+      return fail(caller.error());
+    }
     const auto source_of = [&](const log_follower& one) {
       return std::ranges::find(sources, one.server(), &log_source::server);
     };

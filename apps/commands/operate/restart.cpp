@@ -10,6 +10,7 @@
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/grid/rollout/machine.hpp"
@@ -17,10 +18,6 @@
 
 namespace muster::apps::operate {
 namespace {
-
-bool has_key(const pairs& list, std::string_view key) {
-  return std::ranges::count(list, key, &pairs::value_type::first) != 0;
-}
 
 /// Prints what becomes of each server, once.
 class restart_report {
@@ -87,7 +84,7 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
   for (const auto& id : planned.left_out) {
     const auto node = grid.state_of(grid.server(id).node);
     const bool is_for_node = node.starts_with("drain") || (planned.allows_down_nodes && node != "up");
-    if (!is_for_node && !has_key(line.selection, "group")) {
+    if (!is_for_node && !has_argument(line.selection, "group")) {
       return fail(errc::conflict, "{}: the server is disabled, so it could not start again", id);
     }
     report.leave_out(id, is_for_node ? "is on a node that is " + node : "is disabled");
@@ -160,7 +157,8 @@ result<int> restart_servers(const command_line& line, const api_client& registry
   std::vector<std::string> ids;
   for (const auto& server : selected) ids.push_back(field(server, "id"));
   const auto planned = rollout::plan(
-      {.kind = catalog::rollout_kind::restart, .allows_down_nodes = has_key(line.parameters, "allow-down")}, ids, grid);
+      {.kind = catalog::rollout_kind::restart, .allows_down_nodes = has_argument(line.parameters, "allow-down")}, ids,
+      grid);
   const auto accepted = planned ? report_plan(line, *planned, grid, report) : fail(planned.error());
   if (!accepted) return report.finish(accepted, ids.size());
   const auto outcome = restart_by_master(line, registry, planned->applications.front(), report);

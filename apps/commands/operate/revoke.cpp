@@ -24,6 +24,7 @@ result<json::value> revoke_until_answered(const command_line& line) {
   for (int attempt = 1; !answer && attempt < attempts_max && pause_while_read(std::chrono::milliseconds{500});
        ++attempt) {
     answer = revoke();
+    if (!answer && answer.error().code == errc::permission_denied) break;
   }
   if (answer) return answer;
   return fail(errc::outcome_unknown,

@@ -50,6 +50,7 @@ result<void> rollout_follower::await(const std::function<result<void>()>& reques
     if (found && !found->as_array().empty()) warn_of_left_out(subject_.program, found->at(0));
     return answer;
   }
+  if (answer.error().code == errc::permission_denied) return answer;
   answer = follow(answer.error());
   show_progress({});
   return answer;
@@ -61,6 +62,10 @@ result<void> rollout_follower::follow(const error& refusal) {
   for (auto deadline = os::now() + successor_patience; os::now() < deadline;) {
     if (!master) master.emplace(properties_, ice::admin_client::purpose::for_writing);
     const auto found = master->call("GET", {"rollouts"}, {{"rollout", id()}, {"at", "master"}});
+    if (!found && found.error().code == errc::permission_denied) {
+      return fail(errc::outcome_unknown, "{}; the command cannot follow the rollout: {}", refusal.message,
+                  found.error().message);
+    }
     if (found && found->as_array().empty()) {
       return record_.is_null() ? fail(refusal) : fail(errc::conflict, "the master no longer has this rollout");
     }

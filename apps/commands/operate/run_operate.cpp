@@ -1,10 +1,24 @@
 #include "apps/commands/backup/commands.hpp"
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/common/property_argument.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 
 namespace muster::apps {
 namespace {
+
+void warn_of_idle_options(const operate::command_line& line) {
+  if (line.writes_names && line.writes_json) warn_of_unused("--json", "with --quiet");
+  if (has_argument(line.parameters, "ttl")) warn_of_unused_among(line.parameters, {"interval"}, "with --ttl");
+  if (has_argument(line.parameters, "end")) warn_of_unused_among(line.parameters, {"reason"}, "with --end");
+  if (line.verb == "leave") warn_of_unused_except(line.properties, {}, "on this command");
+  if (line.verb == "promote") warn_of_unused_among(line.properties, {"IceGridAdmin.Replica"}, "on a promotion");
+  if (line.noun == "bootstrap") {
+    warn_of_unused_except(line.properties, {config::agent_property, "Ice.Config", "Ice.Default.Locator"},
+                          "on a bootstrap, which uses the agent's own token");
+  }
+}
 
 result<int> run_operate_verb(const operate::command_line& line) {
   if (line.noun == "status") return operate::show_status(line);
@@ -41,6 +55,7 @@ int run(const config::run_operate& command) {
     fmt::print("{}", line->help);
     return 0;
   }
+  warn_of_idle_options(*line);
   const auto status = run_operate_verb(*line);
   if (!status) print_error(line->program, printable(status.error().message));
   return status.value_or(1);

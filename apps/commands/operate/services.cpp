@@ -78,7 +78,7 @@ result<int> watch_services(const command_line& line) {
   bool is_lost = false;
   do {
     const auto items = watched_items(line, *registry);
-    if (!items && !shown) return fail(items.error());
+    if (!items && (!shown || items.error().code == errc::permission_denied)) return fail(items.error());
     if (!std::exchange(is_lost, !items) && is_lost) print_warning(line.program, printable(items.error().message));
     if (is_lost) {
       registry.emplace(line.properties);

@@ -6,6 +6,8 @@
 #include "apps/commands/agent_client.hpp"
 #include "apps/common/configuration.hpp"
 #include "apps/common/print_result.hpp"
+#include "apps/common/property_argument.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
@@ -45,6 +47,12 @@ int run(const config::ping_replica& command) {
     print_error("muster ping", cause.message);
     return 1;
   };
+  if (!command.locator.empty()) {
+    warn_of_unused_among(command.properties, {config::agent_property, "IceGridAdmin."}, "with --locator");
+    if (has_argument(command.properties, "Ice.Default.Locator")) {
+      warn_of_unused("--Ice.Default.Locator", "with --locator");
+    }
+  }
   const auto properties = command.locator.empty()
                               ? find_grid("muster ping", command.properties).and_then(&grid_address::for_ice)
                               : load_tool_properties("muster ping", command.properties);

@@ -15,6 +15,7 @@
 #include "apps/commands/receptionist/console_output.hpp"
 #include "apps/commands/receptionist/receptionist_command_line.hpp"
 #include "apps/common/configuration.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/log.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
@@ -42,6 +43,10 @@ result<config::property_map> load_receptionist_properties(const config::receptio
     auto file_properties = os::read_configuration(*line.file);
     if (!file_properties) return fail(std::move(file_properties).error());
     properties = std::move(*file_properties);
+  }
+  if (line.is_query()) {
+    warn_of_unused_among(line.properties, {"cluster.http", "cluster.listen", "cluster.published", "cluster.arbiter"},
+                         "on a query, which is no member of the cluster");
   }
   auto overrides = load_tool_properties("muster receptionist", line.properties);
   if (!overrides) return fail(std::move(overrides).error());

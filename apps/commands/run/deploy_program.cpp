@@ -16,6 +16,7 @@
 #include "apps/commands/run/program_change.hpp"
 #include "apps/commands/run/survey.hpp"
 #include "apps/common/print_result.hpp"
+#include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/os/clock.hpp"
@@ -47,6 +48,7 @@ result<void> prepare(const config::deploy_program& command, const program_templa
   start.found = *std::move(found);
   const auto line = command.keeps ? with_kept_options(command, start.found) : command;
   if (!line) return fail(line.error());
+  if (line->check == "none" && !command.grace.empty()) warn_of_unused("--grace", "without a check");
   const auto whole = command.keeps && !line->command.empty() ? template_of(*line) : program;
   if (!whole) return fail(whole.error());
   return plan_application(*line, *whole, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
@@ -62,7 +64,7 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
     if (caller) deadline = std::min(deadline, os::now() + agent_settle_timeout);
     auto outcome = caller ? prepare(command, program, start) : fail(caller.error());
     if (caller && field(*caller, "right") != "admin") {
-      outcome = fail(errc::unavailable,
+      outcome = fail(field(*caller, "name") == "anonymous" ? errc::unavailable : errc::permission_denied,
                      "this needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
                      "from `muster token create NAME --right admin`");
     }
@@ -79,11 +81,17 @@ result<void> print_descriptor(const config::deploy_program& command, const progr
   starting_point start{std::make_unique<operate::api_client>(command.properties)};
   if (auto surveyed = prepare(command, program, start); !surveyed) {
     if (program.exe.empty() || command.keeps) return surveyed;
+    warn_of_unused_except(command.properties, {}, "on this descriptor, because " + surveyed.error().message);
     std::vector<known_node> nodes{{os::host_name()}};
     for (const auto& name : command.nodes) nodes.push_back({name});
     auto planned = plan_application(command, program, {.nodes = nodes});
     if (!planned) return fail(planned.error());
     start.wanted = *std::move(planned);
+  }
+  for (const auto& [option, is_given] : {std::pair{"--delay", !command.delay.empty()},
+                                         {"--stable", !command.stable_time.empty()},
+                                         {"--allow-down", command.allows_down_nodes}}) {
+    if (is_given) warn_of_unused(option, "with --print");
   }
   const auto text = descriptor_text(start.wanted);
   print_result(command.writes_json, {{"name", command.name}, {"descriptor", text}}, text);
@@ -273,6 +281,11 @@ result<void> deploy(const config::deploy_program& command, const program_templat
 }  // namespace
 
 int run(const config::deploy_program& command) {
+  if (command.user.empty() && !has_argument(command.properties, "IceGridAdmin.Password")) {
+    warn_of_unused_among(
+        command.properties, {"IceGridAdmin.Username"},
+        "on the program, because it names the administrator who logs in; --as sets the program's user");
+  }
   const auto program = command.command.empty() ? check_only_scales(command).map([] { return program_template{}; })
                                                : template_of(command);
   const auto outcome =

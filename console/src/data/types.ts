@@ -41,6 +41,7 @@ export interface GridNode {
   host: string | null;
 }
 export interface NodeDetail {
+  zone?: string | null;
   address?: string;
   system?: string;
   processors?: number;

@@ -72,6 +72,7 @@ function KnownNode({ node: { name, state, running, host, load, version } }: { no
             facts={{
               Host: host,
               Address: detail?.address,
+              Zone: detail?.zone,
               System: detail?.system,
               Processors: detail?.processors,
               Load: load?.toFixed(2),

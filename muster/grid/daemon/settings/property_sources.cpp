@@ -106,6 +106,17 @@ bool is_int32(std::string_view value) {
   return number && std::in_range<std::int32_t>(*number);
 }
 
+/// For the properties of adapters that `translate_ice_38` has left.
+std::string untranslated_reason(const property_map& properties, std::string_view name) {
+  const auto* spec = find_property(name);
+  if (spec == nullptr || spec->support_level != support::supported) return {};
+  if (spec->name.starts_with("Connection.")) return "Ice 3.7 has no such setting for this adapter";
+  if (spec->name != "PublishedHost") return {};
+  const std::string adapter{name.substr(0, name.rfind('.'))};
+  if (adapter == node_adapter || adapter.ends_with("Discovery")) return "no proxy of this adapter is handed out";
+  return properties.contains(adapter + ".PublishedEndpoints") ? adapter + ".PublishedEndpoints is set" : "";
+}
+
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
 std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
   // Only a registry has LMDB.Path. The value 3 means CloseOnInvocationAndIdle.
@@ -134,7 +145,10 @@ std::string no_effect_reason(const property_map& properties, std::string_view na
       return manager_prefix + "Endpoints is not set";
     }
   }
-  return {};
+  if (name.starts_with("Muster.Agent.") && !properties.contains("Muster.Agent.Http.Endpoint")) {
+    return "Muster.Agent.Http.Endpoint is not set";
+  }
+  return untranslated_reason(properties, name);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/registry/admin_result.hpp"
 
 namespace muster::api {
 namespace {
@@ -22,6 +23,16 @@ void for_each_server_descriptor(const IceGrid::ApplicationDescriptor& applicatio
 }
 
 }  // namespace
+
+result<void> check_unknown_targets(const std::vector<std::string>& targets, const catalog::application* before,
+                                   const descriptor::contents& after) {
+  if (targets.empty() || before == nullptr) return {};
+  const auto lost = descriptor::deleted_data(*before->owned, after);
+  if (lost.empty()) return {};
+  return fail(errc::invalid_argument,
+              "the target '{}' is unknown, and this change would delete the data of {}; correct or omit the target",
+              targets.front(), registry::join_truncated(lost, ", "));
+}
 
 void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, descriptor::contents& expanded,
                               const catalog::state& stored) {

@@ -20,6 +20,7 @@ struct valid_application {
   descriptor::contents expanded;
   std::vector<std::string> warnings;
   const catalog::application* stored;  ///< null if the application is new
+  std::vector<std::string> unknown_targets;
 };
 
 result<valid_application> read_valid_application(const call& asked) {
@@ -43,7 +44,7 @@ result<valid_application> read_valid_application(const call& asked) {
   for (const auto& node : unseen) warnings.push_back(fmt::format("the registry has not seen a node '{}'", node));
   const auto* stored = asked.state->view.state.find_application(loaded->descriptor.name);
   return valid_application{std::make_shared<const IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)),
-                           std::move(expanded), std::move(warnings), stored};
+                           std::move(expanded), std::move(warnings), stored, std::move(loaded->unknown_targets)};
 }
 
 json::object summarise_sync(const valid_application& change) {
@@ -191,6 +192,8 @@ void sync_application(const call& asked) {
   auto policy = policy_of(asked);
   const auto valid = policy ? read_valid_application(asked) : fail(policy.error());
   if (!valid) return asked.refuse(valid.error());
+  const auto intended = check_unknown_targets(valid->unknown_targets, valid->stored, valid->expanded);
+  if (!intended) return asked.refuse(intended.error());
   const auto answer = [asked, summary = summarise_sync(*valid)](const registry::admin_result<void>& outcome) {
     outcome ? asked.answer(summary) : asked.refuse(outcome.error().cause);
   };

@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "muster/config/number_text.hpp"
+#include "muster/grid/daemon/settings/machine_position.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 
 namespace muster::api {
@@ -90,6 +91,8 @@ void describe_node(const call& asked) {
     out["processors"] = node->facts.processors;
     out["data_directory"] = text(node->facts.data_directory);
   }
+  const auto* host = asked.state->services.find_host(asked.name);
+  out["zone"] = text_or_null(host != nullptr ? config::zone_in(host->meta) : "");
   out["problems"] = problems_of(asked, "node");
   asked.answer(out);
 }

@@ -46,7 +46,8 @@ zone_name interpret(std::string_view name, const config::service_settings& setti
                                                                     : "";
   if (domain.empty()) return {};
   if (rest.empty()) return {apex, domain};
-  take_suffix(rest, settings.datacenter);
+  if (rest == "dc") return {branch, domain};
+  if (!take_suffix(rest, settings.datacenter + ".dc")) take_suffix(rest, settings.datacenter);
   std::string port;
   if (take_suffix(rest, "port")) {
     port = rest.substr(rest.rfind('.') + 1);

@@ -10,6 +10,7 @@
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
+#include "muster/grid/ice/locate/locator_failure.hpp"
 #include "muster/grid/ice/trust/login_guard.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -94,6 +95,13 @@ std::shared_ptr<IceGrid::RegistryPrx> find_master_or(IceGrid::LocatorPrx& locato
   return replica.empty() ? locator.getLocalRegistry() : find_registry_object(locator, replica);
 }
 
+bool still_answers(const IceGrid::LocatorPrx& locator) {
+  const auto connection = locator.ice_getCachedConnection();
+  return connection && request_value([&] {
+           return locator.ice_fixed(connection)->ice_invocationTimeout(logout_timeout_ms)->ice_id();
+         });
+}
+
 bool logs_in_by_certificate(Ice::Properties& properties) {
   return properties.getPropertyAsInt("IceGridAdmin.AuthenticateUsingSSL") > 0;
 }
@@ -127,12 +135,17 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
   if (!default_locator) {
     return fail(errc::invalid_argument, "Ice.Default.Locator is not set; set it as for any client of the registry");
   }
+  const auto locator = default_locator->ice_invocationTimeout(login_timeout_ms);
+  const auto fail_as_missing = [&](std::string_view reason) {
+    return fail(errc::unavailable, "{} cannot be reached: {}; {}", peer, reason,
+                replica.empty() ? "start the master, or replace it with `muster replicas promote NAME`"
+                                : "`muster replicas list` shows the replicas");
+  };
   try {
-    const auto locator = default_locator->ice_invocationTimeout(login_timeout_ms);
     const auto registry = accepts_any_replica || session_purpose == purpose::for_promoting
                               ? find_master_or(*locator, replica)
                               : find_registry_object(*locator, replica == "Master" ? "" : replica);
-    if (!registry) return fail(errc::unavailable, "{} cannot be reached: the locator does not know it", peer);
+    if (!registry) return fail_as_missing("the locator does not know it");
     login_guard guard{*communicator};
     guard.note_locator(*locator);
     // A password should not travel in the clear if the registry has a secure endpoint.
@@ -151,8 +164,13 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
                 exception.reason.empty() ? "it does not accept the credentials" : exception.reason,
                 uses_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
   } catch (const Ice::Exception&) {
-    return fail(errc::unavailable, "{} cannot be reached: {} (the locator is '{}')", peer,
-                to_text(std::current_exception()), default_locator->ice_toString());
+    const auto cause = explain_unreachable(std::current_exception());
+    if (cause.code == errc::unavailable && still_answers(*locator)) {
+      return fail_as_missing("the locator answers, but not the address that it publishes for that replica");
+    }
+    return fail(cause.code, "{} cannot be reached at the locator '{}': {}", peer,
+                communicator->getProperties()->getPropertyWithDefault("Ice.Default.Locator", locator->ice_toString()),
+                cause.message);
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "muster/base/overloaded.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
+#include "muster/grid/ice/locate/locator_failure.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -138,7 +139,8 @@ result<std::size_t> reapply(std::span<const catalog::change> changes, const conf
     }
     return applied_count;
   } catch (const Ice::Exception&) {
-    return fail(errc::unavailable, "the master cannot be reached: {}", to_text(std::current_exception()));
+    return fail(errc::unavailable, "the master cannot be reached: {}",
+                explain_unreachable(std::current_exception()).message);
   }
 }
 

@@ -7,8 +7,8 @@
 #include <Ice/Ice.h>
 #include <IceGrid/Registry.h>
 
+#include "muster/grid/ice/locate/locator_failure.hpp"
 #include "muster/ice/base/client_communicator.hpp"
-#include "muster/ice/base/exceptions.hpp"
 
 namespace muster::ice {
 
@@ -29,7 +29,7 @@ ping_answer ping_endpoint(const std::shared_ptr<IceGrid::LocatorPrx>& locator, c
     answer.round_trip = now() - start_time;
     answer.is_up = true;
   } catch (const Ice::Exception&) {
-    answer.failure = to_text(std::current_exception());
+    answer.failure = explain_unreachable(std::current_exception()).message;
   }
   return answer;
 }
@@ -57,7 +57,7 @@ result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, dur
     locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(
         proxy->ice_invocationTimeout(static_cast<int>(std::max<std::int64_t>(timeout_ms, 1))));
   } catch (const Ice::Exception&) {
-    return fail(errc::invalid_argument, "'{}' is not a proxy: {}", proxy_text, to_text(std::current_exception()));
+    return fail(explain_bad_locator(std::string{proxy_text}));
   }
 
   std::vector<ping_answer> answers;

@@ -10,6 +10,7 @@
 #include "muster/grid/ice/locate/founding_servant.hpp"
 #include "muster/grid/ice/locate/locator_registry_servant.hpp"
 #include "muster/grid/ice/locate/locator_servant.hpp"
+#include "muster/grid/ice/locate/published_host.hpp"
 #include "muster/grid/ice/locate/query_servant.hpp"
 #include "muster/grid/ice/locate/referring_servant.hpp"
 #include "muster/grid/ice/locate/stock_refusal_servant.hpp"
@@ -70,7 +71,7 @@ result<Ice::ObjectAdapterPtr> registry_host::make_adapter(const std::string& nam
         if (tcp) port_watch_.add(property, static_cast<std::uint16_t>(tcp->port));
       }
     }
-    return adapter;
+    return publish_host(*adapter, options_.host_name).map([&] { return adapter; });
   } catch (const Ice::Exception&) {
     return fail(errc::unavailable, "cannot listen at {}={}: {}", property,
                 communicator_->getProperties()->getProperty(property), to_text(std::current_exception()));

@@ -45,12 +45,21 @@ result<loaded_application> traversal::read(const std::string& path) {
     return fail(error{errc::invalid_argument, with_position(path, documents_.at(file->identity).root.start,
                                                             "<icegrid> contains no <application>")});
   }
+  std::vector<std::string> unknown_targets;
   for (const std::string& target : read_options_.targets) {
     if (!matched_targets_.contains(target)) {
+      unknown_targets.push_back(target);
       warnings_.push_back(fmt::format("{}: the target '{}' matches no <target> element", path, target));
     }
   }
-  return loaded_application{*std::move(application_), std::move(warnings_), std::move(sources_)};
+  for (const auto& [name, value] : read_options_.variables) {
+    if (name != "target" || !skipped_targets_.contains(value)) continue;
+    unknown_targets.push_back("target=" + value);
+    warnings_.push_back(
+        fmt::format("{0}: 'target={1}' sets a variable; write only '{1}' to select that target", path, value));
+  }
+  return loaded_application{*std::move(application_), std::move(warnings_), std::move(sources_),
+                            std::move(unknown_targets)};
 }
 
 IceGrid::ApplicationDescriptor* traversal::begin_application() {
@@ -156,6 +165,7 @@ bool traversal::selects_target(const std::string& name, const scope& context) {
       is_selected = true;
     }
   }
+  if (!is_selected) skipped_targets_.insert(name);
   return is_selected;
 }
 

@@ -67,6 +67,7 @@ class traversal {
   std::size_t depth_{};
   std::optional<IceGrid::ApplicationDescriptor> application_;
   std::vector<std::string> warnings_;
+  std::set<std::string> skipped_targets_;
   source_map sources_;
   std::optional<error> error_;
 };

@@ -1,0 +1,146 @@
+#include "muster/grid/daemon/settings/ice_38_properties.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include "muster/config/endpoint_text.hpp"
+#include "muster/config/number_text.hpp"
+
+namespace muster::config {
+namespace {
+
+constexpr std::int64_t translated_seconds_max = 86'400;
+// The values of ACM.Close and ACM.Heartbeat.
+constexpr int close_off = 0;
+constexpr int close_on_idle = 1;
+constexpr int close_on_invocation = 2;
+constexpr int heartbeat_always = 3;
+
+class ice_38_translator {
+ public:
+  explicit ice_38_translator(property_map& properties) : given_{properties}, out_{properties} {}
+
+  void translate_outgoing() {
+    const scope outgoing{{"Ice.Connection.Client."}, {"Ice.ACM.Client.", "Ice.ACM."}};
+    if (const auto idle = read(outgoing, "IdleTimeout")) {
+      // A server of 3.8 aborts a silent connection, even while it works on a request.
+      if (write(*idle, outgoing.targets, "Timeout", idle->value)) {
+        write(*idle, outgoing.targets, "Heartbeat", heartbeat_always);
+      }
+    }
+    translate_closing(outgoing, close_on_idle);
+    for (const char* name : {"ConnectTimeout", "CloseTimeout"}) {
+      const auto time = read(outgoing, name);
+      if (time) write(*time, {"Ice.Override."}, name, time->value != 0 ? time->value * 1000 : -1);
+    }
+  }
+
+  void translate_incoming(const std::string& adapter) {
+    if (!given_.contains(adapter + ".Endpoints")) return;
+    const scope incoming{{adapter + ".Connection.", "Ice.Connection.Server."},
+                         {adapter + ".ACM.", "Ice.ACM.Server.", "Ice.ACM."}};
+    const bool has_sessions = adapter == "IceGrid.Registry.Client";
+    auto idle = read(incoming, "IdleTimeout");
+    if (has_sessions) {
+      // In 3.8 a session lasts as long as its connection. The adapter's ACM.Timeout follows from SessionTimeout.
+      const auto check = read(incoming, "EnableIdleCheck");
+      const auto limit = check && check->value == 0 ? check : idle;
+      if (limit && (!write(*limit, {"IceGrid.Registry."}, "SessionTimeout", limit->value) || limit->value != 0)) {
+        idle.reset();
+      }
+    }
+    if (idle) write(*idle, incoming.targets, "Timeout", idle->value);
+    translate_closing(incoming, has_sessions ? close_off : close_on_idle);
+  }
+
+  /// Ice opens such an adapter itself, so this works only with fixed ports.
+  void translate_published_host(const std::string& adapter) {
+    const auto name = adapter + ".PublishedHost";
+    const auto endpoints = parse_endpoints(value_of(given_, adapter + ".Endpoints"));
+    if (!given_.contains(name) || !endpoints || given_.contains(adapter + ".PublishedEndpoints")) return;
+    std::vector<std::string> published;
+    for (const auto& one : *endpoints) {
+      if (one.port.empty() || one.port == "0") return;
+      published.push_back(fmt::format(R"({} -h "{}" -p {})", one.transport, given_.at(name), one.port));
+    }
+    out_[adapter + ".PublishedEndpoints"] = fmt::to_string(fmt::join(published, ":"));
+    out_.erase(name);
+  }
+
+  [[nodiscard]] const std::set<std::string>& warnings() const noexcept { return warnings_; }
+
+ private:
+  /// The most specific one comes first.
+  using prefixes = std::vector<std::string>;
+  struct scope {
+    prefixes sources;
+    prefixes targets;
+  };
+  struct setting {
+    std::string name;
+    std::int64_t value;  ///< 0 stands for "off" and "never"
+  };
+
+  /// `without_check` is the value of ACM.Close that aborts nothing.
+  void translate_closing(const scope& where, int without_check) {
+    const auto check = read(where, "EnableIdleCheck");
+    const bool lacks_check = check && check->value == 0;
+    // Ice 3.7 has one timeout for silent and for unused connections, so it can only turn the second one off.
+    const auto inactivity = find(where.sources, "InactivityTimeout");
+    if (parse_integer(value_of(given_, inactivity)).value_or(1) <= 0) {
+      write(*read(where, "InactivityTimeout"), where.targets, "Close", lacks_check ? close_off : close_on_invocation);
+    } else if (lacks_check) {
+      write(*check, where.targets, "Close", without_check);
+    }
+  }
+
+  /// The name of the first given property; empty if there is none.
+  [[nodiscard]] std::string find(const prefixes& candidates, const char* suffix) const {
+    const auto found = std::ranges::find_if(candidates, [&](const auto& one) { return given_.contains(one + suffix); });
+    return found != candidates.end() ? *found + suffix : "";
+  }
+
+  std::optional<setting> read(const scope& where, const char* suffix) {
+    const auto name = find(where.sources, suffix);
+    if (name.empty()) return std::nullopt;
+    out_.erase(name);
+    const auto value = parse_integer(given_.at(name));
+    if (value) return setting{name, *value > 0 && *value <= translated_seconds_max ? *value : 0};
+    warnings_.insert(fmt::format("{}={} has no effect, because it is not a whole number", name, given_.at(name)));
+    return std::nullopt;
+  }
+
+  /// Returns false if an explicit setting has another value.
+  bool write(const setting& source, const prefixes& targets, const char* suffix, std::int64_t value) {
+    const auto winner = find(targets, suffix);
+    if (!winner.empty() && parse_integer(given_.at(winner)) != value) {
+      warnings_.insert(fmt::format("{} is overridden by {}", source.name, winner));
+      return false;
+    }
+    out_[targets.front() + suffix] = std::to_string(value);
+    return true;
+  }
+
+  const property_map given_;
+  property_map& out_;
+  std::set<std::string> warnings_;
+};
+
+}  // namespace
+
+void translate_ice_38(property_map& properties, std::vector<std::string>& warnings) {
+  ice_38_translator translator{properties};
+  translator.translate_outgoing();
+  // Only replicas and nodes call the adapter Internal, and their protocols have their own timeouts.
+  for (const char* role : {"Client", "Server", "SessionManager", "AdminSessionManager"}) {
+    translator.translate_incoming(fmt::format("IceGrid.Registry.{}", role));
+  }
+  translator.translate_incoming("Ice.Admin");
+  for (const char* adapter : {"Ice.Admin", "IceLocatorDiscovery.Reply"}) translator.translate_published_host(adapter);
+  warnings.insert(warnings.end(), translator.warnings().begin(), translator.warnings().end());
+}
+
+}  // namespace muster::config
