@@ -34,6 +34,14 @@ class FirstRunTest(RunTest):
         self.assertEqual((self.ports("blue.web"), self.ports("green.web")), (ports, []))
         self.assertEqual(self.problems(), {})
 
+    def test_it_does_not_give_up_just_before_the_first_token_appears(self):
+        file = self.start_server().data / "admin-token"
+        hidden = file.rename(file.with_name("hidden"))
+        with Terminal("env", "TERM=xterm", *self.command("run", "web", *WEB), cwd=self.folder) as terminal:
+            terminal.read_until("waiting for the agent")
+            hidden.rename(file)
+            terminal.read_until("web: 1 of 1 passing")
+
     def test_it_waits_for_an_agent_that_is_starting(self):
         self.agent = self.grid.add_agent("dev", "--dev")
         with Terminal("env", "TERM=xterm", *self.command("run", "web", *WEB), cwd=self.folder) as terminal:

@@ -64,7 +64,9 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
     if (caller) deadline = std::min(deadline, os::now() + agent_settle_timeout);
     auto outcome = caller ? prepare(command, program, start) : fail(caller.error());
     if (caller && field(*caller, "right") != "admin") {
-      outcome = fail(field(*caller, "name") == "anonymous" ? errc::unavailable : errc::permission_denied,
+      // Until the grid has stored its first token, the command has no token, or only the root token.
+      const bool lacks_token = field(*caller, "name") == "anonymous" || field(*caller, "name").starts_with("root@");
+      outcome = fail(lacks_token ? errc::unavailable : errc::permission_denied,
                      "this needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
                      "from `muster token create NAME --right admin`");
     }
