@@ -1,8 +1,7 @@
-// bench-instructions OPERATION COUNT repeats one operation of actors, so that callgrind can count its instructions.
+// bench-instructions OPERATION plain|registered COUNT repeats one operation of actors, so that callgrind can count its
+// instructions. All turns run on the main thread, from a plain queue: what a pool does for a turn depends on the timing
+// of its threads, even if only one of them runs actors.
 
-#include <unistd.h>
-
-#include <atomic>
 #include <cstdint>
 #include <cstdlib>
 #include <map>
@@ -12,7 +11,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/actor/coroutine.hpp"
-#include "muster/os/actor_pool.hpp"
+#include "muster/actor/test_system.hpp"
 
 namespace muster::bench {
 namespace {
@@ -24,7 +23,17 @@ struct ping {
   actor_ref<number> reply_to{};
 };
 
-std::atomic<number> remaining{0};
+number remaining{0};
+bool registers_services{false};
+
+/// Does what the receptionist does to an actor that registers.
+template <typename Message>
+actor_ref<Message> as_service(actor_system& system, actor_ref<Message> service) {
+  auto& figures = system.kernel()->instruments().figures.of(actor_kernel::work_kind::service, "bench");
+  auto& target = static_cast<actor_kernel::cell&>(*actor_kernel::refs::target(service));
+  if (registers_services) target.meter().measure_as(figures);
+  return service;
+}
 
 /// Ends the process after the last operation, because the shutdown must not count.
 void count_one() {
@@ -32,7 +41,7 @@ void count_one() {
 }
 
 actor_ref<ping> spawn_echo(actor_system& system) {
-  return system.spawn<ping>("", [](const ping& request) { request.reply_to.tell(request.value); });
+  return as_service(system, system.spawn<ping>("", [](const ping& request) { request.reply_to.tell(request.value); }));
 }
 
 void run_round_trips(actor_system& system, number /*count*/) {
@@ -56,7 +65,7 @@ void run_asks(actor_system& system, number count) {
 
 void run_many_to_one(actor_system& system, number count) {
   constexpr number sender_count = 100;
-  const auto sender = [sink = system.spawn<number>("", [](number) { count_one(); })](number share) {
+  const auto sender = [sink = as_service(system, system.spawn<number>("", [](number) { count_one(); }))](number share) {
     for (number value = 0; value < share; ++value) sink.tell(value);
   };
   for (number i = 0; i < sender_count; ++i) system.spawn<number>("", sender).tell((count + i) / sender_count);
@@ -77,9 +86,12 @@ int main(int argc, char** argv) {
   using namespace muster::bench;
   const std::map<std::string_view, void (*)(muster::actor_system&, number)> operations{
       {"round-trip", run_round_trips}, {"ask", run_asks}, {"many-to-one", run_many_to_one}, {"spawn", run_spawns}};
-  if (argc != 3 || !operations.contains(argv[1])) return 2;
-  remaining = std::stol(argv[2]);
-  muster::actor_system system{"bench", {.runs_on = *muster::os::actor_pool::make({.threads = 2})}};
-  operations.at(argv[1])(system, remaining);
-  ::pause();
+  if (argc != 4 || !operations.contains(argv[1])) return 2;
+  registers_services = std::string_view{argv[2]} == "registered";
+  remaining = std::stol(argv[3]);
+  muster::testing::test_system actors;
+  operations.at(argv[1])(actors.system, remaining);
+  const muster::actor_kernel::block_cache blocks;  // as on a pool's thread
+  actors.run();
+  return 1;
 }

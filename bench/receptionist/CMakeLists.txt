@@ -9,8 +9,21 @@ target_compile_definitions(bench-receptionist PRIVATE
 target_link_libraries(bench-receptionist PRIVATE
     muster_warnings muster_bench muster_runtime)
 
-# bin/bench-caf-peer runs CAF's side of the comparisons with CAF. It needs libcaf-dev and compiles slowly, so only
-# "./dev bench receptionist" builds it, and tools/lint does not see it.
-add_executable(bench-caf-peer EXCLUDE_FROM_ALL caf/peer.cpp)
-set_target_properties(bench-caf-peer PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
-target_link_libraries(bench-caf-peer PRIVATE muster_warnings caf_io caf_core Threads::Threads)
+# bin/bench-caf and bin/bench-sobjectizer run the other actor libraries. Debian 12 has neither CAF 1.x nor SObjectizer,
+# so each is optional: name its installation in CMAKE_PREFIX_PATH.
+function(muster_bench_peer name)
+  add_executable(bench-${name} EXCLUDE_FROM_ALL peers/${name}.cpp)
+  target_include_directories(bench-${name} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(bench-${name} PRIVATE muster_warnings ${ARGN} Threads::Threads)
+  add_dependencies(bench-receptionist bench-${name})
+endfunction()
+
+find_package(CAF CONFIG QUIET COMPONENTS core io)
+if(CAF_FOUND AND CAF_VERSION_MAJOR EQUAL 1)
+  muster_bench_peer(caf CAF::core CAF::io)
+endif()
+find_package(sobjectizer CONFIG QUIET)
+if(sobjectizer_FOUND AND sobjectizer_VERSION VERSION_GREATER_EQUAL 5.8)
+  muster_bench_peer(sobjectizer
+      $<IF:$<TARGET_EXISTS:sobjectizer::StaticLib>,sobjectizer::StaticLib,sobjectizer::SharedLib>)
+endif()

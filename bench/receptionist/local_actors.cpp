@@ -1,9 +1,12 @@
 #include "bench/receptionist/local_actors.hpp"
 
+#include <stdexcept>
+#include <string>
 #include <utility>
 #include <vector>
 
-#include "bench/receptionist/countdown.hpp"
+#include "bench/receptionist/await_actor.hpp"
+#include "bench/receptionist/local_cases.hpp"
 #include "bench/receptionist/repeated_asks.hpp"
 
 namespace muster::bench {
@@ -19,44 +22,69 @@ class idle_actor final : public actor<work> {
   countdown started_;
 };
 
-struct rally {
-  std::uint64_t remaining{0};
-  actor_ref<rally> reply_to{};
-};
-
 struct local_request {
+  static constexpr std::string_view message_name = "bench.local_request";
   std::uint64_t number{0};
   actor_ref<work> reply_to{};
 };
 
-}  // namespace
+class muster_library {
+ public:
+  using ref = actor_ref<work>;
 
-std::int64_t time_actor_starts(actor_system& system, std::size_t count) {
+  muster_library(muster_node& host, service_actors kind) : node_{host}, kind_{kind} {}
+
+  static void tell(const ref& to, std::uint64_t value) { to.tell({value}); }
+  ref spawn(auto handler) {
+    return node_.system().spawn<work>("", [call = std::move(handler)](work message) mutable { call(message.number); });
+  }
+  ref spawn_service(const auto& handler) { return offer(spawn(handler)); }
+  actor_ref<local_request> spawn_answerer() {
+    return offer(node_.system().spawn<local_request>(
+        "", [](const local_request& request) { request.reply_to.tell(work{request.number}); }));
+  }
+
+ private:
+  template <typename Message>
+  actor_ref<Message> offer(const actor_ref<Message>& service) {
+    if (kind_ == service_actors::plain) return service;
+    const service_key<Message> key{"local-" + std::to_string(service.address().incarnation.value())};
+    node_.services().tell(receptionist::register_{key, service});
+    return await_actor(node_, key);
+  }
+
+  muster_node& node_;
+  const service_actors kind_;
+};
+
+std::int64_t time_actor_starts(actor_system& system, std::uint64_t count) {
   const countdown started{count};
   std::vector<actor_ref<work>> actors;
   actors.reserve(count);
-  const auto start_ns = now_ns();
-  for (std::size_t i = 0; i < count; ++i) actors.push_back(system.spawn<idle_actor>("", started));
-  started.wait();
-  return now_ns() - start_ns;
+  return time_until(started, [&] {
+    for (std::uint64_t i = 0; i < count; ++i) actors.push_back(system.spawn<idle_actor>("", started));
+  });
 }
 
-std::int64_t time_ping_pong(actor_system& system, std::size_t count) {
+std::int64_t time_ping_pong(actor_system& system, const actor_ref<local_request>& answerer, std::uint64_t count) {
   const countdown done;
-  const auto player = [done](actor_context<rally>& self, const rally& message) {
-    if (message.remaining == 0) return done.count();
-    message.reply_to.tell(rally{message.remaining - 1, self.self()});
-  };
-  const auto start_ns = now_ns();
-  system.spawn<rally>("", player).tell(rally{2 * count, system.spawn<rally>("", player)});
-  done.wait();
-  return now_ns() - start_ns;
+  const auto player = system.spawn<work>("", [=](actor_context<work>& self, work remaining) {
+    remaining.number == 0 ? done.count() : answerer.tell({remaining.number - 1, self.self()});
+  });
+  return time_until(done, [&] { player.tell({count}); });
 }
 
-std::int64_t time_local_asks(actor_system& system, std::size_t count) {
-  const auto answerer = system.spawn<local_request>(
-      "", [](const local_request& request) { request.reply_to.tell(work{request.number}); });
-  return time_asks(system, answerer, count);
+}  // namespace
+
+std::int64_t run_local_case(muster_node& node, std::string_view name, std::uint64_t count, service_actors kind) {
+  muster_library library{node, kind};
+  if (name == "start-actors") return time_actor_starts(node.system(), count);
+  if (name == "ping-pong") return time_ping_pong(node.system(), library.spawn_answerer(), count);
+  if (name == "local-asks") return time_asks(node.system(), library.spawn_answerer(), count);
+  if (name == "many-to-one") return time_many_to_one(library, count);
+  if (name == "parallel-work") return parallel_speed_up(library, count);
+  if (name == "busy-sender") return latency_beside_busy_sender(library, count);
+  throw std::runtime_error{"there is no case " + std::string{name}};
 }
 
 }  // namespace muster::bench

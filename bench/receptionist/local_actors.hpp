@@ -1,17 +1,19 @@
 #pragma once
 
-// Muster's side of the comparisons with CAF within one process. Each function returns nanoseconds.
+// Muster's side of the comparisons with other actor libraries within one process.
 
-#include <cstddef>
 #include <cstdint>
+#include <string_view>
 
-#include "muster/actor/actor_system.hpp"
+#include "bench/receptionist/muster_node.hpp"
 
 namespace muster::bench {
 
-/// Spawns idle actors from this thread, and waits until all have started. They keep running.
-[[nodiscard]] std::int64_t time_actor_starts(actor_system& system, std::size_t count);
-[[nodiscard]] std::int64_t time_ping_pong(actor_system& system, std::size_t count);
-[[nodiscard]] std::int64_t time_local_asks(actor_system& system, std::size_t count);
+/// Whether the actors that answer or receive are registered under a key, and therefore have metrics.
+enum class service_actors : std::uint8_t { registered, plain };
+
+/// muster_peer.hpp lists the cases.
+[[nodiscard]] std::int64_t run_local_case(muster_node& node, std::string_view name, std::uint64_t count,
+                                          service_actors kind);
 
 }  // namespace muster::bench

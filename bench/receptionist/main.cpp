@@ -1,6 +1,6 @@
 // ./dev bench receptionist: compares Muster's receptionist with Erlang's pg (process groups) on one machine. This
 // program starts all nodes. A Muster node is this same program, run with --peer; an Erlang node runs pg_peer.erl.
-// Some measurements also compare with CAF, whose side is the program in caf/.
+// Some measurements also compare with CAF and SObjectizer, whose sides are the programs in peers/.
 #include <signal.h>
 
 #include <algorithm>
@@ -32,7 +32,8 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
        measure_large_cluster},
       {"guests", "a guest's whole life, its asks beside a member's, and 1,000 idle guests", measure_guests},
       {"remote-messages", "round trips, asks and a stream of messages between two processes", measure_remote_messages},
-      {"local-actors", "spawning, ping-pong and asks within a process, compared with CAF", measure_local_actors},
+      {"local-actors", "registered actors within a process, compared with plain ones, CAF and SObjectizer",
+       measure_local_actors},
       {"growth", "the time per open ask, child, watcher and timer, with 20,000 and 200,000", measure_growth},
       {"threads", "threads of an idle node beyond its pool", measure_threads},
       {"reads", "lookup and find of a key with 100 remote actors", measure_reads},
@@ -61,7 +62,7 @@ struct arguments {
   int rounds = 5;
   std::filesystem::path json;
   std::filesystem::path directory = std::filesystem::temp_directory_path();
-  std::vector<std::string> products{"pg", "muster", "caf"};
+  std::vector<std::string> products{"pg", "muster", "caf", "sobjectizer"};
   std::filesystem::path pg_source = MUSTER_BENCH_PG_SOURCE;
   muster_node_options peer;
   bool is_raw_peer = false;  ///< run only the cluster transport, as a baseline for the "one-change" measurement
@@ -91,7 +92,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
   app.add_option("--products", out.products, "Measure only these products")
-      ->check(CLI::IsMember({"pg", "muster", "caf"}))
+      ->check(CLI::IsMember({"pg", "muster", "caf", "sobjectizer"}))
       ->delimiter(',');
   app.add_option("--pg-source", out.pg_source, "The source file of the Erlang nodes")
       ->check(CLI::ExistingFile)
@@ -112,12 +113,16 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
   return std::nullopt;
 }
 
-/// Returns the path of CAF's side, or nothing if that program was not built.
-std::string find_caf_program(const std::filesystem::path& own_program) {
-  const auto program = own_program.parent_path() / "bench-caf-peer";
-  if (std::filesystem::exists(program)) return program.string();
-  fmt::print(stderr, "bench-receptionist: CAF is left out, because {} is missing\n", program.string());
-  return {};
+/// Adds the library and prints its version, if its program was built.
+void add_library(receptionist_context& env, const std::string& name, const std::vector<std::string>& settings) {
+  const auto program = std::filesystem::path{env.own_program}.parent_path() / ("bench-" + name);
+  if (!std::filesystem::exists(program)) {
+    fmt::print("Left out: {}, because CMake has not found it; add its installation to CMAKE_PREFIX_PATH\n", name);
+    return;
+  }
+  peer_process probe{name, {program.string(), settings.front()}, env.folder.make(name) / "log"};
+  env.libraries.push_back({probe.ask_text("version"), program.string(), settings, /*has_network=*/name == "caf"});
+  fmt::print("Compared with {}\n", env.libraries.back().version);
 }
 
 int measure(const arguments& args, const std::string& command) {
@@ -130,9 +135,14 @@ int measure(const arguments& args, const std::string& command) {
   env.sides.clear();
   for (const auto& name : args.products) {
     if (name == "caf") {
-      env.caf_program = find_caf_program(env.own_program);
+      add_library(env, name, {"stealing", "sharing"});
+    } else if (name == "sobjectizer") {
+      add_library(env, name, {"eager", "lazy"});
+    } else if (name == "pg") {
+      env.sides.push_back(side::pg);
+      fmt::print("Compared with Erlang/OTP {}\n", peer_group{env, side::pg, /*count=*/1}[0].ask_text("version"));
     } else {
-      env.sides.push_back(name == "pg" ? side::pg : side::muster);
+      env.sides.push_back(side::muster);
     }
   }
   suite plan{.program = "bench-receptionist",

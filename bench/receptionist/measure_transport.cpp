@@ -1,5 +1,6 @@
 #include <filesystem>
 #include <iterator>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -78,22 +79,34 @@ struct remote_comparison {
     bare_tcp.add_round_trip(env, pair.sender);
   }
   void sample_caf(receptionist_context& env) {
-    if (env.caf_program.empty()) return;
-    connected_pair pair{env, "caf", {env.caf_program}};
-    caf.add_round_trip(env, pair.sender);
-    caf.add_stream(env, pair.sender);
+    for (const actor_library& library : env.libraries) {
+      if (!library.has_network) continue;
+      caf_remark = "limit: " + library.version;
+      for (const std::string& setting : library.settings) {
+        connected_pair pair{env, "caf", {library.program, setting}};
+        caf_by_setting[setting].add_round_trip(env, pair.sender);
+        caf_by_setting[setting].add_stream(env, pair.sender);
+      }
+    }
   }
   [[nodiscard]] std::vector<row> rows() const;
 
   remote_samples own;
   remote_samples erlang;
-  remote_samples caf;
+  std::map<std::string, remote_samples> caf_by_setting;
+  std::string caf_remark;
   remote_samples bare_tcp;
 };
 
 std::vector<row> remote_comparison::rows() const {
   const std::string measurement = "remote-messages";
   const std::string round_trip = "round trip between actors of two processes, mean";
+  remote_samples caf;  // the best setting for each row
+  for (const auto& [setting, samples] : caf_by_setting) {
+    if (caf.stream_rate.empty()) caf = samples;
+    if (median(samples.stream_rate) > median(caf.stream_rate)) caf.stream_rate = samples.stream_rate;
+    if (median(samples.round_trip_us) < median(caf.round_trip_us)) caf.round_trip_us = samples.round_trip_us;
+  }
   return {
       {.measurement = measurement,
        .label = "small messages to another process",
@@ -102,7 +115,7 @@ std::vector<row> remote_comparison::rows() const {
        .muster = own.stream_rate,
        .constant = caf.stream_rate,
        .targets = {at_least(5, times_stock)},
-       .remark = "limit: CAF"},
+       .remark = caf_remark},
       {.measurement = measurement,
        .label = round_trip,
        .unit = "µs",
@@ -116,7 +129,7 @@ std::vector<row> remote_comparison::rows() const {
        .unit = "µs",
        .muster = own.round_trip_us,
        .constant = caf.round_trip_us,
-       .remark = "limit: CAF"},
+       .remark = caf_remark},
       {.measurement = measurement,
        .label = "`ask` to another process, mean",
        .unit = "µs",

@@ -170,9 +170,11 @@ void muster_peer::add_actor_commands() {
       return numbers{workload(node_.system(), holder, count_in(args))};
     };
   };
-  add_timed("start-actors", time_actor_starts);
-  add_timed("ping-pong", time_ping_pong);
-  add_timed("local-asks", time_local_asks);
+  for (const auto kind : {service_actors::registered, service_actors::plain}) {
+    commands_[kind == service_actors::plain ? "plain" : "registered"] = [=, this](const words& args) {
+      return numbers{run_local_case(node_, args.at(1), count_in(args), kind)};
+    };
+  }
   add_timed("children", time_children);
   add_timed("timers", time_timers);
   add_timed_with_holder("open-asks", time_open_asks);

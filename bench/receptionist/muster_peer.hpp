@@ -36,9 +36,11 @@ namespace muster::bench {
 ///                        at most K bursts are unanswered; returns nanoseconds
 ///     asks N             asks that `echo` actor N times; returns nanoseconds and TCP segments (muster only)
 ///     integers N         sends N integers to the node of that actor; returns the bytes on the wire (muster only)
-///     start-actors N     spawns N actors; returns nanoseconds, as do the next two (local_actors.hpp, muster only)
-///     ping-pong N        makes N round trips between two local actors (muster only)
-///     local-asks N       asks a local actor N times (muster only)
+///     registered CASE N  runs a case with local actors whose services are registered (muster only). The cases are
+///                        `start-actors`, `ping-pong` and `local-asks`, which return the nanoseconds for N of them, and
+///                        `many-to-one`, `parallel-work` and `busy-sender` (local_cases.hpp)
+///     plain CASE N       the same without registering (muster only)
+///     version            returns the release of Erlang/OTP (pg only)
 ///     holder             registers an actor for the next two commands of another node (crowds.hpp, muster only)
 ///     open-asks WHERE N  opens N asks to a holder that is `local` or `remote`, and then has them answered; returns
 ///                        nanoseconds, as do the next three (muster only)

@@ -55,6 +55,8 @@ now_ns() -> os:perf_counter(nanosecond).
 
 %% --- the commands ---
 
+do([<<"version">>], State) ->
+    {[list_to_integer(erlang:system_info(otp_release))], State};
 do([<<"members">>, Count], State) ->
     until(fun() -> length(nodes()) + 1 >= Count end),
     {[], State};

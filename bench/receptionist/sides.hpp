@@ -43,12 +43,20 @@ class pg_environment {
   process epmd_;
 };
 
+/// Another actor library, whose side is a program in peers/.
+struct actor_library {
+  std::string version;  ///< such as "CAF 1.1.0"
+  std::string program;
+  std::vector<std::string> settings;  ///< the program takes one of them; each row shows the best
+  bool has_network{false};
+};
+
 /// The inputs and outputs of a measurement.
 struct receptionist_context {
   int rounds = 5;  ///< how often each measurement is repeated
   bool quick = false;
-  std::string own_program;    ///< the path of this program, which also runs as each Muster node
-  std::string caf_program{};  ///< the path of bench-caf-peer, or empty if CAF is left out
+  std::string own_program;  ///< the path of this program, which also runs as each Muster node
+  std::vector<actor_library> libraries{};
   std::vector<side> sides{side::pg, side::muster};
   std::filesystem::path pg_source;
   work_directory& folder;

@@ -4,23 +4,22 @@
 
 namespace muster::actor_kernel {
 
-void actor_meter::record_entry(envelope& item, const cell& owner) {
+void actor_meter::record_entry(envelope& item, const cell& owner) const {
   // The clock of a test's executor may have ended with the system.
-  if (owner.is_stopped()) return;
+  if (owner.kernel().has_stopped()) return;
   if (item.queued_at == instant_never) {
     item.queued_at = item.request ? item.request->time.start : owner.shared_kernel()->instruments().clock();
   }
   work_figures* const figures = shared();
   if (figures == nullptr) return;
   item.is_counted = true;
-  queued_count_.fetch_add(1, std::memory_order_relaxed);
-  figures->queued.fetch_add(1, std::memory_order_relaxed);
+  figures->handle_entered();
 }
 
-void actor_meter::record_exit(envelope& item) noexcept {
+void actor_meter::record_exit(envelope& item, cell& owner) const noexcept {
   item.is_counted = false;
-  queued_count_.fetch_sub(1, std::memory_order_relaxed);
-  shared()->queued.fetch_sub(1, std::memory_order_relaxed);
+  owner.totals().handle_left();
+  shared()->handle_left();
 }
 
 }  // namespace muster::actor_kernel

@@ -10,8 +10,9 @@ namespace muster::actor_kernel {
 
 struct work_figures;
 
-/// The figures of one actor. Only a *measured* actor has any: one that is registered under a key, a singleton or an
-/// entity. The messages of all others cost neither a look at the clock nor an atomic addition. Thread-safe.
+/// Counts the messages that enter and leave the mailbox of a *measured* actor: one that is registered under a key, a
+/// singleton or an entity. The messages of all others cost neither a look at the clock nor an atomic addition.
+/// Thread-safe.
 class actor_meter {
  public:
   explicit actor_meter(work_figures* shared) noexcept : shared_{shared} {}
@@ -25,28 +26,36 @@ class actor_meter {
   }
 
   /// Call it before a message enters the actor's mailbox. `handle_left` must follow.
-  void handle_entering(envelope& item, const cell& owner) {
+  void handle_entering(envelope& item, const cell& owner) const {
     if (shared() != nullptr || item.trace) record_entry(item, owner);
   }
-  void handle_left(envelope& item) noexcept {
-    if (item.is_counted) record_exit(item);
+  void handle_left(envelope& item, cell& owner) const noexcept {
+    if (item.is_counted) record_exit(item, owner);
   }
-  /// Only the actor's turns call this.
+
+ private:
+  void record_entry(envelope& item, const cell& owner) const;
+  void record_exit(envelope& item, cell& owner) const noexcept;
+
+  std::atomic<work_figures*> shared_;
+};
+
+/// The totals of one measured actor. Any thread may read them. While the mailbox is open, only the actor's turns write
+/// them, so they need no atomic additions. Afterwards `left_count` may be too low.
+class actor_totals {
+ public:
+  void handle_left() noexcept { left_count_.store(left_count() + 1, std::memory_order_relaxed); }
   void handle_finished(duration time) noexcept {
     handled_count_.store(handled_count() + 1, std::memory_order_relaxed);
     handler_time_.store(handler_time() + time, std::memory_order_relaxed);
   }
 
-  [[nodiscard]] std::uint64_t queued_count() const noexcept { return queued_count_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::uint64_t left_count() const noexcept { return left_count_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t handled_count() const noexcept { return handled_count_.load(std::memory_order_relaxed); }
   [[nodiscard]] duration handler_time() const noexcept { return handler_time_.load(std::memory_order_relaxed); }
 
  private:
-  void record_entry(envelope& item, const cell& owner);
-  void record_exit(envelope& item) noexcept;
-
-  std::atomic<work_figures*> shared_;
-  std::atomic<std::uint64_t> queued_count_{0};
+  std::atomic<std::uint64_t> left_count_{0};
   std::atomic<std::uint64_t> handled_count_{0};
   std::atomic<duration> handler_time_{duration{0}};
 };

@@ -19,17 +19,20 @@ request_ptr make_record(std::uint64_t number, instant now, const pending_ask::te
 
 }  // namespace
 
-std::uint64_t next_unique_number(kernel_state& kernel) { return kernel.next_unique_number(); }
+std::uint64_t next_ask_number(kernel_state& kernel, const cell* asker) { return kernel.asks().next_number(asker); }
 
-pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
-                         const terms& wanted)
+pending_ask::pending_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted)
     : endpoint{target && target->is_remote() ? ask_path(number) : std::string{}, actor_incarnation{number},
                local_hash(actor_incarnation{number})},
-      kernel_{std::move(kernel)},
+      kernel_{kernel},
+      kernel_owner_{wanted.asker != nullptr && &wanted.asker->kernel() == &kernel ? nullptr
+                                                                                  : kernel.shared_from_this()},
       target_{std::move(target)},
       timeout_{wanted.timeout},
-      record_{make_record(number, kernel_->executor().now(), wanted)},
-      timer_{deadline_after(record_->time.start, timeout_), number} {}
+      record_{make_record(number, kernel_.executor().now(), wanted)},
+      timer_{deadline_after(record_->time.start, timeout_), number},
+      asker_{wanted.asker},
+      target_stopped_{target_ && target_->stands_for_key()} {}
 
 const std::string& pending_ask::late_path() const noexcept {
   const std::string* known = late_path_;
@@ -38,15 +41,10 @@ const std::string& pending_ask::late_path() const noexcept {
   return late_path_.compare_exchange_strong(known, made.get()) ? *made.release() : *known;
 }
 
-actor_node pending_ask::node() const { return kernel_->node(); }
+actor_node pending_ask::node() const { return kernel_.node(); }
 
-void pending_ask::begin(cell* asker) {
-  asker_ = asker;
-  target_stopped_ = target_ && target_->stands_for_key();
-  if (!kernel_->add_ask(this)) return fail_with(stopped_system(*kernel_));
-  kernel_->timers().add(timer_, this);
-  // Another thread may have ended the ask before we added the timer. Then we must remove it.
-  if (is_stopped()) unregister();
+void pending_ask::begin() {
+  if (!kernel_.asks().add(*this)) fail_with(stopped_system(kernel_));
 }
 
 void pending_ask::handle_sent(tell_outcome outcome) {
@@ -56,12 +54,7 @@ void pending_ask::handle_sent(tell_outcome outcome) {
             request_fate::not_delivered);
 }
 
-void pending_ask::unregister() {
-  kernel_->timers().cancel(timer_);
-  if (is_watching_) target_->remove_watcher(this);
-}
-
-void pending_ask::forget_ask::operator()(pending_ask* ask) const noexcept { ask->kernel_->remove_ask(*ask); }
+void pending_ask::forget_ask::operator()(pending_ask* ask) const noexcept { ask->kernel_.asks().remove(*ask); }
 
 bool pending_ask::asks_key(std::string_view key_path, std::string_view request_name) const {
   const message_type* const type = request_type_;
@@ -100,14 +93,13 @@ void pending_ask::handle_unanswered(std::string_view asked_path) {
 
 void pending_ask::handle_system_stopped() {
   is_answer_queued_ = false;
-  fail_with(stopped_system(*kernel_));
+  fail_with(stopped_system(kernel_));
 }
 
 pending_ask::completion pending_ask::end() {
   if (has_ended_.exchange(true)) return nullptr;
-  const endpoint_ptr keep_alive{this};
-  unregister();
-  if (is_watched_) watchers_.notify_ended(keep_alive);
+  if (is_watching_) target_->remove_watcher(this);
+  if (is_watched_) watchers_.notify_ended(this);
   return completion{this};
 }
 
@@ -126,7 +118,7 @@ void pending_ask::handle_terminated(const endpoint_ptr&) {
 }
 
 void pending_ask::release_holder() {
-  if (holders_.fetch_sub(1) > 1 || is_stopped()) return;
+  if (is_stopped() || holders_.fetch_sub(1) > 1) return;
   if (target_stopped_.load()) return end_without_answer();
   // Until now the target's end could not have failed the ask. So an ask that is answered needs no watch.
   if (!target_ || is_answer_queued_ || is_watching_.exchange(true)) return;
@@ -174,7 +166,7 @@ void pending_ask::remove_watcher(const endpoint_ptr& watcher) { watchers_.remove
 
 tell_outcome pending_ask::refuse_late_answer(const message_type& type, on_refusal refusal_mode) {
   if (refusal_mode == on_refusal::dead_letter) {
-    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
+    kernel_.dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::stopped);
   }
   return tell_outcome::stopped;
 }

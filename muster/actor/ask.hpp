@@ -31,12 +31,13 @@ class pending_ask : public endpoint, public short_lived {
     duration timeout;
     bool expires;  ///< the request is not handled after the timeout
     std::uint8_t depth;
+    cell* asker;  ///< null unless an actor asks; it must live as long as the ask
   };
 
   ~pending_ask() override { delete late_path_.load(); }
 
   [[nodiscard]] actor_node node() const final;
-  [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
+  [[nodiscard]] const kernel_state& kernel() const noexcept final { return kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return has_ended_.load(std::memory_order_acquire); }
   void add_watcher(const endpoint_ptr& watcher) final;
   void remove_watcher(const endpoint_ptr& watcher) final;
@@ -46,11 +47,11 @@ class pending_ask : public endpoint, public short_lived {
   /// ask still times out, because the threads that wait may be all that could decode.
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
-  /// Starts the timer. The ask may already have ended when this returns. `asker` is the actor
-  /// that asks, or null. It must live as long as this object.
-  void begin(cell* asker);
+  /// Starts the timer. The ask may already have ended when this returns.
+  void begin();
+  [[nodiscard]] const timer_key& timer() const noexcept { return timer_; }
   [[nodiscard]] request_record& record() const noexcept { return *record_; }
-  void set_request_type(const message_type& type) noexcept { request_type_ = &type; }
+  void set_request_type(const message_type& type) noexcept { request_type_.store(&type, std::memory_order_release); }
   /// True if the target is the singleton or entity with this path, and the request has this `message_name`.
   [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
   /// Fails the ask unless its target has accepted the request.
@@ -83,14 +84,14 @@ class pending_ask : public endpoint, public short_lived {
   void refuse_call(const error& cause) final { fail_with(cause, request_fate::not_delivered); }
 
  protected:
-  pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted);
+  pending_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted);
 
   struct forget_ask {
     void operator()(pending_ask* ask) const noexcept;
   };
   /// While it lives, the ask counts as open, so a system that stops waits until the asker has the result.
   using completion = std::unique_ptr<pending_ask, forget_ask>;
-  /// Marks the ask as ended. The result is null for all but the first caller.
+  /// Marks the ask as ended. The result is null for all but the first caller. The caller must hold a reference.
   [[nodiscard]] completion end();
   void count(const error* failure) const noexcept {
     if (target_) target_->count_ask(failure);
@@ -103,20 +104,20 @@ class pending_ask : public endpoint, public short_lived {
   /// Passes the error to the asker. Runs on the thread that ended the ask.
   virtual void complete(error cause) = 0;
   [[nodiscard]] const std::string& late_path() const noexcept final;
-  void unregister();
   void end_without_answer();
 
-  const std::shared_ptr<kernel_state> kernel_;
-  const endpoint_ptr target_;  ///< null if the request went to a null ref
+  kernel_state& kernel_;
+  const std::shared_ptr<kernel_state> kernel_owner_;  ///< null if `asker_` keeps the kernel alive
+  const endpoint_ptr target_;                         ///< null if the request went to a null ref
   const duration timeout_;
   const request_ptr record_;
   const timer_key timer_;
-  cell* asker_{nullptr};
+  cell* const asker_;
   std::atomic<const message_type*> request_type_{nullptr};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_answer_queued_{false};
-  std::atomic<std::int64_t> holders_{0};
-  std::atomic<bool> target_stopped_{false};
+  std::atomic<std::int64_t> holders_{1};  ///< the first is the `reply_endpoint`
+  std::atomic<bool> target_stopped_;
   std::atomic<bool> is_watching_{false};
   std::atomic<bool> was_sent_again_{false};  ///< so an undelivered message with `reply_to` may not be the request
   std::atomic<bool> is_watched_{false};
@@ -136,9 +137,8 @@ void forget_fate(result<T>& answer) noexcept {
 template <typename Reply, typename Complete>
 class typed_ask final : public pending_ask {
  public:
-  typed_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted,
-            Complete complete)
-      : pending_ask{std::move(kernel), number, std::move(target), wanted}, complete_{std::move(complete)} {}
+  typed_ask(kernel_state& kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted, Complete complete)
+      : pending_ask{kernel, number, std::move(target), wanted}, complete_{std::move(complete)} {}
 
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& answer, send_mode mode) {
@@ -171,9 +171,7 @@ template <typename Reply, typename Ask>
 class reply_endpoint final : public endpoint, public short_lived {
  public:
   explicit reply_endpoint(boost::intrusive_ptr<Ask> pending)
-      : endpoint{/*path=*/{}, pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {
-    ask_->add_holder();
-  }
+      : endpoint{/*path=*/{}, pending->incarnation(), pending->hash()}, ask_{std::move(pending)} {}
   reply_endpoint(const reply_endpoint&) = delete;
   reply_endpoint& operator=(const reply_endpoint&) = delete;
   ~reply_endpoint() override { ask_->release_holder(); }
@@ -203,8 +201,8 @@ class reply_endpoint final : public endpoint, public short_lived {
   const boost::intrusive_ptr<Ask> ask_;
 };
 
-/// Wraps `kernel.next_unique_number()`, because `kernel_state` is incomplete in this header.
-[[nodiscard]] std::uint64_t next_unique_number(kernel_state& kernel);
+/// Wraps `ask_table::next_number`, because `kernel_state` is incomplete in this header.
+[[nodiscard]] std::uint64_t next_ask_number(kernel_state& kernel, const cell* asker);
 
 /// The `request_record::depth` of an ask that this thread makes now.
 [[nodiscard]] std::uint8_t ask_depth_here() noexcept;
@@ -221,16 +219,17 @@ void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& 
     }
   }
   using ask_type = typed_ask<Reply, std::decay_t<Complete>>;
-  const boost::intrusive_ptr<ask_type> pending{new ask_type{kernel,
-                                                            next_unique_number(*kernel),
-                                                            refs::target(target),
-                                                            {timeout, /*expires=*/is_call<Request>, depth},
-                                                            std::forward<Complete>(complete)}};
-  pending->begin(asker);
-  if (pending->is_stopped()) return;
+  auto* const pending = new ask_type{*kernel,
+                                     next_ask_number(*kernel, asker),
+                                     refs::target(target),
+                                     {timeout, /*expires=*/is_call<Request>, depth, asker},
+                                     std::forward<Complete>(complete)};
+  auto owner = endpoint::first_pointer(pending);
   using reply_target = reply_endpoint<Reply, ask_type>;
-  const auto reply_to =
-      refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
+  const auto reply_to = refs::typed<Reply>(endpoint::first_pointer(new reply_target{std::move(owner)}),
+                                           &reply_target::template accept<Reply>);
+  pending->begin();
+  if (pending->is_stopped()) return;
   auto request = Request(std::forward<MakeRequest>(make_request)(reply_to));
   if constexpr (is_call<Request>) {
     request.time = pending->record().time;

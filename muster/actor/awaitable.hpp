@@ -52,7 +52,7 @@ class [[nodiscard]] awaitable {
   /// Internal.
   explicit awaitable(std::shared_ptr<actor_kernel::typed_work_state<T>> state) noexcept : state_{std::move(state)} {}
   /// Internal.
-  [[nodiscard]] actor_kernel::typed_work_state<T>* state() const noexcept { return state_.get(); }
+  [[nodiscard]] const std::shared_ptr<actor_kernel::typed_work_state<T>>& state() const noexcept { return state_; }
 
   [[nodiscard]] result<T>& outcome() const {
     state_->check_readable();

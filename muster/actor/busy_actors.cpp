@@ -21,11 +21,11 @@ std::vector<busy_actor> busiest_actors(kernel_state& kernel, std::size_t count_m
   if (kernel.has_stopped()) return busiest;
   const std::vector<running_handler> handlers = kernel.executor().thread_figures().handlers;
   kernel.for_each_actor([&](cell& actor) {
-    const actor_meter& meter = actor.meter();
+    const bool is_measured = actor.meter().shared() != nullptr;
     busy_actor entry{.actor = &actor,
-                     .queued_count = meter.shared() != nullptr ? meter.queued_count() : actor.intake().queued_calls(),
-                     .handled_count = meter.handled_count(),
-                     .handler_time = meter.handler_time()};
+                     .queued_count = is_measured ? actor.measured_backlog() : actor.intake().queued_calls(),
+                     .handled_count = actor.totals().handled_count(),
+                     .handler_time = actor.totals().handler_time()};
     const auto running = std::ranges::find(handlers, entry.actor, &running_handler::actor);
     if (running != handlers.end()) entry.running = *running;
     const auto place = std::ranges::upper_bound(busiest, load_of(entry), std::greater{}, load_of);

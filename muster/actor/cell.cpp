@@ -82,6 +82,12 @@ std::string_view cell::measured_key() const noexcept {
   return life_.parent() != nullptr ? life_.parent()->measured_key() : std::string_view{};
 }
 
+std::uint64_t cell::measured_backlog() const noexcept {
+  const std::uint64_t entered = mailbox_.counted_pushes();
+  const std::uint64_t left = totals_.left_count();
+  return is_stopped() ? 0 : entered - std::min(entered, left);
+}
+
 void cell::write(const event& entry) const { kernel_->write(entry); }
 
 bool cell::is_decoding_here() const noexcept {
@@ -132,7 +138,7 @@ tell_outcome cell::push(std::unique_ptr<envelope> item, send_mode mode) {
   const bool may_run_inline = suits_tellers() && item->type()->may_run_inline;
   const mailbox::push_result outcome = mailbox_.push(*item);
   if (outcome == mailbox::push_result::closed) {
-    meter().handle_left(*item);
+    meter().handle_left(*item, *this);
     return intake_.refuse_stopped(*item->type(), mode.refusal);
   }
   (void)item.release();
@@ -147,7 +153,7 @@ tell_outcome cell::offer(envelope& item) {
   const mailbox::push_result outcome = mailbox_.push(item);
   if (outcome == mailbox::push_result::wake) executor_.execute(*this);
   if (outcome != mailbox::push_result::closed) return tell_outcome::accepted;
-  meter().handle_left(item);
+  meter().handle_left(item, *this);
   return tell_outcome::stopped;
 }
 

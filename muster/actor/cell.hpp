@@ -94,6 +94,9 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] const actor_kernel::instance& instance() const noexcept { return instance_; }
   [[nodiscard]] actor_kernel::intake& intake() noexcept { return intake_; }
   [[nodiscard]] actor_meter& meter() noexcept { return intake_.meter(); }
+  [[nodiscard]] actor_totals& totals() noexcept { return totals_; }
+  /// The waiting messages that the `meter` has counted. Any thread may call this.
+  [[nodiscard]] std::uint64_t measured_backlog() const noexcept;
   /// False for a generated name, which is unique.
   [[nodiscard]] bool has_chosen_name() const noexcept { return has_chosen_name_; }
   [[nodiscard]] level tree_level() const noexcept { return tree_level_; }
@@ -161,17 +164,21 @@ class cell : public endpoint, public runnable {
   const level tree_level_;
   const bool has_chosen_name_;
 
+  // The order of the following members matters. Senders read the first group for each message, and write to `mailbox_`,
+  // while the turn writes to the last group. Members that are seldom used keep these three in different cache lines.
+
   // Any thread may use these members.
-  mailbox mailbox_;
   std::atomic<const void*> decoding_thread_{nullptr};  // set during `decode_in_turn`
   actor_kernel::intake intake_;
-  watcher_set watchers_;
 
+  life_driver life_;
   // Used by the parent's turns or, for a top-level actor, under the lock of the actor system's directory.
   cell_list::links siblings_;
+  mailbox mailbox_;
+  watcher_set watchers_;
 
   // Used mostly during a turn.
-  life_driver life_;
+  actor_totals totals_;
   inbox inbox_;
   work_context work_;
   actor_kernel::instance instance_;

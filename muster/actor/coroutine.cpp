@@ -20,13 +20,13 @@ class blocking_call {
         figures_{owner().shared_kernel()->instruments().figures.of(work_kind::run_blocking, owner().measured_key())},
         queued_at_{owner().now()},
         trace_{trace_here()} {
-    ++figures_.queued;
+    figures_.handle_entered();
   }
   blocking_call(blocking_call&&) noexcept = default;
   ~blocking_call() {
     if (!state_) return;
     if (function_) {
-      --figures_.queued;
+      figures_.handle_left();
       figures_.count(request_outcome::stopped);
       state_->exception = std::make_exception_ptr(refused{{errc::unavailable, "the blocking call was cancelled"}});
     }
@@ -35,7 +35,7 @@ class blocking_call {
   }
 
   void run(cell& caller) noexcept {
-    --figures_.queued;
+    figures_.handle_left();
     turn_watch::note_operation(blocking_operation);
     const trace_scope traced{std::move(trace_)};
     handler_run measured{caller, {blocking_operation, &figures_, queued_at_}};
@@ -74,6 +74,8 @@ class blocking_caller final : public actor<std::monostate> {
 };
 
 }  // namespace
+
+instant approximate_now(const cell& actor) { return actor.shared_kernel()->instruments().clock(); }
 
 awaitable<void> start_sleep(cell& owner, duration delay) {
   auto state = std::make_shared<typed_work_state<void>>(owner);

@@ -15,6 +15,8 @@
 namespace muster {
 namespace actor_kernel {
 
+/// See `actor_executor::clock_for_senders`.
+[[nodiscard]] instant approximate_now(const cell& actor);
 awaitable<void> start_sleep(cell& owner, duration delay);
 /// Runs `call` in a child of the state's owner, and then signals that the work is done. Throws `refused` if the owner
 /// is stopping.
@@ -25,7 +27,7 @@ template <typename Reply>
 struct awaited_answer {
   explicit awaited_answer(cell& owner)
       : state{std::allocate_shared<typed_work_state<Reply>>(short_lived_allocator<char>{}, owner)}, asker{&owner} {
-    state->asked_at = owner.now();
+    state->asked_at = approximate_now(owner);
   }
 
   // The ask lives as long as any copy of its `reply_to`, so it gives up the state: it must not keep the answer alive.

@@ -125,6 +125,13 @@ class endpoint {
   /// Like `try_fail_ask`, for the `reply_to` of a `call` that no handler will see.
   virtual void refuse_call(const error&) {}
 
+  /// The first pointer to an endpoint that was just made. No other thread knows it, so it needs no atomic addition.
+  template <typename Endpoint>
+  [[nodiscard]] static boost::intrusive_ptr<Endpoint> first_pointer(Endpoint* made) noexcept {
+    made->references_.store(1, std::memory_order_relaxed);
+    return {made, /*add_ref=*/false};
+  }
+
   /// Runs when the last `endpoint_ptr` is released.
   virtual ~endpoint() = default;
 

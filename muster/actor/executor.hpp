@@ -86,8 +86,8 @@ class actor_executor {
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;
-  /// A function like `now`, for `tell`. If other threads may send while the executor ends, it must not use the
-  /// executor.
+  /// A function like `now`, for the metrics of messages. It may be slightly less precise, if that makes it faster. If
+  /// other threads may send while the executor ends, it must not use the executor.
   [[nodiscard]] virtual std::function<instant()> clock_for_senders() const {
     return [this] { return now(); };
   }

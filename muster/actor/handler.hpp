@@ -88,8 +88,8 @@ struct answer_sender {
   /// An exception goes to the asker and to the actor's supervision.
   template <typename T>
   void send_when_done(const awaitable<T>& work) const {
-    auto* const state = work.state();
-    state->when_done([*this, state, owed = owed_answer{reply_to}]() mutable {
+    auto* const state = work.state().get();
+    work_state::when_done(work.state(), [*this, state, owed = owed_answer{reply_to}]() mutable {
       owed.settle();
       if (state->exception) {
         answer_with_exception(*handler_cell, reply_to, state->exception);

@@ -1,5 +1,6 @@
 #include "muster/actor/handler_run.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
@@ -8,9 +9,12 @@
 namespace muster::actor_kernel {
 
 handler_run::handler_run(cell& actor, const subject& work)
-    : actor_{actor}, figures_{work.figures}, deadline_{work.deadline}, begun_at_{actor.now()} {
+    : actor_{actor},
+      figures_{work.figures},
+      deadline_{work.deadline},
+      begun_at_{actor.shared_kernel()->instruments().clock()} {
   const duration wait_time = work.queued_at < begun_at_ ? begun_at_ - work.queued_at : duration{0};
-  if (figures_ != nullptr) figures_->wait_time.add(wait_time);
+  if (figures_ != nullptr) figures_->handle_begun(wait_time);
   if (trace_here()) begin_span(work.type, wait_time);
 }
 
@@ -51,13 +55,12 @@ void handler_run::begin_span(const message_type& type, duration wait_time) {
 
 void handler_run::finish(request_outcome outcome) noexcept {
   if (begun_at_ == instant_never) return;
-  const instant now = actor_.now();
+  const instant now = std::max(actor_.shared_kernel()->instruments().clock(), begun_at_);
   const duration handler_time = now - std::exchange(begun_at_, instant_never);
   if (outcome == request_outcome::handled && now > deadline_) outcome = request_outcome::late;
   if (figures_ != nullptr && outcome < request_outcome::expired) {
-    figures_->count(outcome);
-    figures_->handler_time.add(handler_time);
-    actor_.meter().handle_finished(handler_time);
+    figures_->handle_finished(outcome, handler_time);
+    actor_.totals().handle_finished(handler_time);
   }
   if (!span_) return;
   span_->handler_time = handler_time;

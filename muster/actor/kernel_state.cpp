@@ -104,50 +104,8 @@ void kernel_state::handle_ended(cell& stopped) {
   }));
 }
 
-bool kernel_state::add_ask(boost::intrusive_ptr<pending_ask> pending) {
-  return directory_.with([&](directory& locked) {
-    if (locked.current_phase == phase::stopped) return false;
-    const auto number = pending->incarnation().value();
-    locked.asks.emplace(number, std::move(pending));
-    return true;
-  });
-}
-
-void kernel_state::remove_ask(const endpoint& pending) {
-  boost::intrusive_ptr<pending_ask> removed;
-  std::vector<std::shared_ptr<void>> tokens;
-  directory_.with([&](directory& locked) {
-    while (auto held = locked.tokens_of_asks.extract(pending.incarnation().value())) {
-      tokens.push_back(std::move(held.mapped()));
-    }
-    const auto found = locked.asks.find(pending.incarnation().value());
-    if (found == locked.asks.end()) return;
-    removed = std::move(found->second);
-    locked.asks.erase(found);
-  });
-}
-
-boost::intrusive_ptr<pending_ask> kernel_state::find_ask(std::uint64_t number) const {
-  return directory_.with([&](const directory& locked) {
-    const auto found = locked.asks.find(number);
-    return found != locked.asks.end() ? found->second : nullptr;
-  });
-}
-
-std::vector<boost::intrusive_ptr<pending_ask>> kernel_state::find_asks(
-    const std::function<bool(const pending_ask&)>& matches) const {
-  std::vector<boost::intrusive_ptr<pending_ask>> unanswered;
-  directory_.with([&](const directory& locked) {
-    for (const auto& [number, pending] : locked.asks) {
-      if (matches(*pending)) unanswered.push_back(pending);
-    }
-  });
-  std::ranges::sort(unanswered, {}, [](const auto& pending) { return pending->incarnation(); });
-  return unanswered;
-}
-
 void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause) {
-  for (const auto& pending : find_asks(matches)) pending->fail_with(cause);
+  for (const auto& pending : asks_.find_all(matches)) pending->fail_with(cause);
 }
 
 void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
@@ -165,6 +123,9 @@ void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {
 }
 
 endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarnation) const {
+  if (path.starts_with(ask_path_prefix)) {
+    if (auto ask = asks_.find(incarnation.value()); ask && ask->path() == path) return ask;
+  }
   std::shared_ptr<mount> matching_mount;
   endpoint_ptr target = directory_.with([&](const directory& locked) -> endpoint_ptr {
     for (const auto& [prefix, handler] : locked.mounts) {
@@ -173,9 +134,7 @@ endpoint_ptr kernel_state::find(std::string_view path, actor_incarnation incarna
       path.remove_prefix(prefix.size());
       return nullptr;  // `mount::find` is called below, outside the lock
     }
-    if (cell* const found = locked.find(path, incarnation)) return found;
-    const auto found_ask = locked.asks.find(incarnation.value());
-    return found_ask != locked.asks.end() && found_ask->second->path() == path ? found_ask->second : nullptr;
+    return locked.find(path, incarnation);
   });
   if (matching_mount) return matching_mount->find(path);
   return target;
@@ -190,7 +149,7 @@ std::size_t kernel_state::actor_count() const {
 }
 
 void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const {
-  // Each ask takes the directory's lock, so a million actors are visited in slices.
+  // Each spawn takes the directory's lock, so a million actors are visited in slices.
   constexpr std::size_t slice_size = 1024;
   std::vector<boost::intrusive_ptr<cell>> slice;
   std::size_t bucket = 0;
@@ -248,15 +207,6 @@ std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors(placed_
   });
   std::ranges::sort(active, {}, [](const auto& target) { return target->incarnation(); });
   return active;
-}
-
-bool kernel_state::hold_until_asks_end(const std::shared_ptr<void>& token) {
-  return directory_.with([&](directory& locked) {
-    if (token) {
-      for (const auto& [number, pending] : locked.asks) locked.tokens_of_asks.emplace(number, token);
-    }
-    return !locked.asks.empty();
-  });
 }
 
 stop_schedule kernel_state::stop_times(std::optional<duration> timeout) const {
@@ -361,14 +311,7 @@ result<void> kernel_state::give_up(duration timeout) {
 
 void kernel_state::finish() {
   timers_->close();
-  std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> unanswered;
-  directory_.with([&](directory& locked) {
-    unanswered.insert(locked.asks.begin(), locked.asks.end());  // sorts them, so that the oldest fails first
-    locked.asks.clear();
-  });
-  for (const auto& [number, pending] : unanswered) {
-    pending->handle_system_stopped();
-  }
+  for (const auto& pending : asks_.close()) pending->handle_system_stopped();
   set_route(nullptr);
   dead_letters_.close();
   // The program owns the log and may destroy it once the system has stopped. So the system counts as stopped only after

@@ -19,6 +19,7 @@
 #include "muster/actor/executor.hpp"
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/instruments.hpp"
+#include "muster/actor/kernel/ask_table.hpp"
 #include "muster/actor/log_relay.hpp"
 #include "muster/actor/mount.hpp"
 #include "muster/actor/remote.hpp"
@@ -54,9 +55,10 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return dead_letters_; }
   [[nodiscard]] timer_queue& timers() noexcept { return *timers_; }
   [[nodiscard]] actor_kernel::instruments& instruments() noexcept { return instruments_; }
-  /// Returns a unique number for an actor, a timer or a `pending_ask`.
-  [[nodiscard]] std::uint64_t next_unique_number() noexcept {
-    return last_number_.fetch_add(1, std::memory_order_relaxed) + 1;
+  [[nodiscard]] ask_table& asks() noexcept { return asks_; }
+  /// Returns a unique number for an actor, a timer or a `pending_ask`. It is the first of `count` reserved numbers.
+  [[nodiscard]] std::uint64_t next_unique_number(std::uint64_t count = 1) noexcept {
+    return last_number_.fetch_add(count, std::memory_order_relaxed) + 1;
   }
   void write(const event& entry) { log_->write(entry); }
 
@@ -74,15 +76,6 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void remove(const cell& stopped);
   /// Called after the cell's watchers were notified. Advances a shutdown in progress.
   void handle_ended(cell& stopped);
-  /// Adds an ask to the directory, so that `find` can resolve the address to which another node sends the answer.
-  /// Returns false after shutdown, because timers do not run then and the ask would never time out.
-  [[nodiscard]] bool add_ask(boost::intrusive_ptr<pending_ask> pending);
-  void remove_ask(const endpoint& pending);
-  /// Null if the ask has ended.
-  [[nodiscard]] boost::intrusive_ptr<pending_ask> find_ask(std::uint64_t number) const;
-  /// The open asks that match, oldest first. `matches` runs under a lock.
-  [[nodiscard]] std::vector<boost::intrusive_ptr<pending_ask>> find_asks(
-      const std::function<bool(const pending_ask&)>& matches) const;
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
   /// Fails the asks with this type of request to the singleton or entity at this path, whose host cannot read it.
@@ -103,9 +96,6 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   // For `settle`.
   /// The actors below /user that are busy or may have coroutines, oldest first.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
-  /// Keeps a copy of `token`, unless it is null, until the asks that are open now have ended. Returns false if there
-  /// are none.
-  bool hold_until_asks_end(const std::shared_ptr<void>& token);
   /// While this is true, the requests of other nodes are refused, so that they go to another instance.
   [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
   /// The schedule of the shutdown, or else of a stop that begins now.
@@ -141,10 +131,6 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     // These two hold only top-level actors.
     cell_list user_actors;
     cell_list system_actors;
-    std::unordered_map<std::uint64_t, boost::intrusive_ptr<pending_ask>, std::hash<std::uint64_t>, std::equal_to<>,
-                       short_lived_allocator<std::pair<const std::uint64_t, boost::intrusive_ptr<pending_ask>>>>
-        asks;
-    std::multimap<std::uint64_t, std::shared_ptr<void>> tokens_of_asks;  // see `hold_until_asks_end`
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};
@@ -185,9 +171,10 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   const std::shared_ptr<log_relay> log_;
   dead_letters dead_letters_;
   const std::shared_ptr<timer_queue> timers_;
+  ask_table asks_{*this};
+  std::atomic<bool> stopped_{false};
   actor_kernel::instruments instruments_;
   std::atomic<std::uint64_t> last_number_{0};
-  std::atomic<bool> stopped_{false};
   guarded<directory> directory_;
   guarded<actor_node> node_;
   guarded<std::shared_ptr<remote_route>> route_;

@@ -67,6 +67,7 @@ class mailbox {
   };
   /// Adds an envelope. Any thread may call it.
   [[nodiscard]] push_result push(envelope& item) noexcept {
+    if (item.is_counted) counted_pushes_.fetch_add(1, std::memory_order_relaxed);
     envelope* top = top_.load(std::memory_order_relaxed);
     do {
       if (top == closed_mark()) return push_result::closed;
@@ -98,6 +99,10 @@ class mailbox {
   [[nodiscard]] close_result close() noexcept;
   [[nodiscard]] bool is_idle() const noexcept { return top_.load(std::memory_order_acquire) == idle_mark(); }
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
+  /// The calls of `push` with an envelope that `is_counted`.
+  [[nodiscard]] std::uint64_t counted_pushes() const noexcept {
+    return counted_pushes_.load(std::memory_order_relaxed);
+  }
 
  private:
   // Sentinel values for `top_`. They are numbers, so that they are the same in every shared library.
@@ -108,7 +113,9 @@ class mailbox {
   static envelope* oldest_first(envelope* newest) noexcept;
 
   /// The newest envelope, `idle_mark()` or `closed_mark()`. Null if the mailbox is empty and the reader is not idle.
-  std::atomic<envelope*> top_{nullptr};
+  alignas(2 * sizeof(std::uint64_t)) std::atomic<envelope*> top_{nullptr};
+  /// The alignment keeps it in the cache line of `top_`, which a sender needs anyway.
+  std::atomic<std::uint64_t> counted_pushes_{0};
 };
 
 }  // namespace muster::actor_kernel

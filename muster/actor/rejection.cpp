@@ -25,7 +25,7 @@ void fail_request(kernel_state& kernel, const request_record& request, const err
     const actor_address asker{*request.origin, ask_path(request.ask), actor_incarnation{request.ask}};
     return report_unanswered(kernel, asker, /*asked_path=*/{}, unanswered_reason::refused, with_fate(cause, fate));
   }
-  if (const auto ask = kernel.find_ask(request.ask)) ask->fail_with(cause, fate);
+  if (const auto ask = kernel.asks().find(request.ask)) ask->fail_with(cause, fate);
 }
 
 void record_refusal(cell& receiver, request_outcome reason) {

@@ -130,7 +130,7 @@ class settler final : public actor<settling_step> {
   void begin_round(context& self) const {
     const auto round = std::make_shared<settling_round>(self.self(), settling_event::round_ended);
     kernel_state& kernel = *self.kernel_cell().shared_kernel();
-    if (kernel.hold_until_asks_end(round)) round->has_found_work = true;
+    if (kernel.asks().hold_until_ended(round)) round->has_found_work = true;
     for (const auto& active : kernel.active_user_actors(placed_)) {
       if (active->is_busy()) round->has_found_work = true;
       // The first signal sees the running coroutines, and the second follows the messages that these hold back.
@@ -161,7 +161,7 @@ void settle(const std::shared_ptr<kernel_state>& kernel, const stop_schedule& ti
             std::function<void()> on_done) {
   auto scope = std::make_unique<settling_scope>(kernel, std::move(on_done));
   const auto is_at_rest = [&] {
-    return kernel->active_user_actors(placed).empty() && !kernel->hold_until_asks_end(/*token=*/nullptr) &&
+    return kernel->active_user_actors(placed).empty() && !kernel->asks().hold_until_ended(/*token=*/nullptr) &&
            kernel->owed_answers == 0;
   };
   int idle_rounds = 0;

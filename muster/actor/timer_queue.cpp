@@ -1,7 +1,6 @@
 #include "muster/actor/timer_queue.hpp"
 
 #include <utility>
-#include <vector>
 
 namespace muster::actor_kernel {
 
@@ -18,7 +17,7 @@ void timer_queue::set_alarm(state& locked) {
 void timer_queue::add(const timer_key& key, endpoint_ptr target) {
   state_.with([&](state& locked) {
     if (locked.closed) return;
-    // Timers with equal delays, such as those of asks, arrive in order. The hint spares them the search.
+    // Timers with equal delays arrive in order. The hint spares them the search.
     locked.timers.emplace_hint(locked.timers.end(), key, std::move(target));
     set_alarm(locked);
   });
@@ -41,22 +40,19 @@ void timer_queue::close() {
 
 void timer_queue::run() noexcept {
   const instant now = executor_.now();
-  std::vector<std::pair<std::uint64_t, endpoint_ptr>> expired;
-  state_.with([&](state& locked) {
-    if (locked.closed) return;
-    while (!locked.timers.empty() && locked.timers.begin()->first.due <= now) {
-      auto first = locked.timers.begin();
-      expired.emplace_back(first->first.number, std::move(first->second));
-      locked.timers.erase(first);
-    }
+  // It takes one timer at a time, because a target may add another that is due before the rest; see `ask_table`.
+  const auto take_expired = [&](state& locked) -> timer_map::node_type {
+    const auto first = locked.timers.begin();
+    if (first != locked.timers.end() && first->first.due <= now) return locked.timers.extract(first);
     locked.alarm = instant_never;
     set_alarm(locked);
-  });
-  for (const auto& [number, target] : expired) {
+    return {};
+  };
+  while (const auto expired = state_.with(take_expired)) {
     // The previous iteration may have woken an actor, which now waits to run next on this thread. Move that actor to
     // another thread, so that it need not wait for the end of this loop.
     executor_.hand_over();
-    target->handle_timer(number);
+    expired.mapped()->handle_timer(expired.key().number);
   }
 }
 

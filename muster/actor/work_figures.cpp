@@ -3,12 +3,36 @@
 #include <algorithm>
 
 namespace muster::actor_kernel {
+namespace {
 
-void time_histogram::add(duration time) noexcept {
-  std::size_t index = 0;
-  while (index < bounds_us.size() && time > std::chrono::microseconds{bounds_us[index]}) ++index;
-  buckets[index].fetch_add(1, std::memory_order_relaxed);
-  sum_ns.fetch_add(static_cast<std::uint64_t>(std::max(time, duration{0}).count()), std::memory_order_relaxed);
+inline void add_to_histogram(const auto& counters, std::size_t start, duration time) noexcept {
+  const auto& bounds_us = time_histogram::bounds_us;
+  std::size_t bucket = 0;
+  while (bucket < bounds_us.size() && time > std::chrono::microseconds{bounds_us[bucket]}) ++bucket;
+  counters.add(start, static_cast<std::uint64_t>(time.count()));
+  counters.add(start + 1 + bucket);
+}
+
+}  // namespace
+
+void work_figures::handle_begun(duration waited) noexcept { add_to_histogram(counters_.local(), wait_index, waited); }
+
+void work_figures::handle_finished(request_outcome outcome, duration took) noexcept {
+  const auto counters = counters_.local();
+  counters.add(static_cast<std::size_t>(outcome));
+  add_to_histogram(counters, handler_index, took);
+}
+
+std::uint64_t work_figures::queued_count() const noexcept {
+  // In this order, the messages that pass between the two sums cannot look like a backlog.
+  const std::uint64_t entered = counters_.total(entered_index);
+  return entered - std::min(entered, counters_.total(left_index));
+}
+
+time_histogram work_figures::histogram_at(std::size_t start) const noexcept {
+  time_histogram out{.sum_ns = counters_.total(start)};
+  for (std::size_t i = 0; i < out.buckets.size(); ++i) out.buckets[i] = counters_.total(start + 1 + i);
+  return out;
 }
 
 std::string_view to_string(work_kind kind) noexcept {
@@ -28,16 +52,32 @@ ask_outcome outcome_of_ask(const error& cause) noexcept {
 }
 
 template <typename Figures>
+std::pair<std::size_t, Figures*> figure_table<Figures>::index::find(std::string_view name) const noexcept {
+  for (std::size_t probe = std::hash<std::string_view>{}(name);; ++probe) {
+    const std::size_t place = probe % places.size();
+    Figures* const found = places[place].load();
+    if (found == nullptr || found->name == name) return {place, found};
+  }
+}
+
+template <typename Figures>
 Figures& figure_table<Figures>::of(work_kind kind, std::string_view name) {
+  index& by_name = indexes_.at(static_cast<std::size_t>(kind));
+  Figures* const others = by_name.others.load();  // if it is set now, the search sees all names
+  if (Figures* const found = by_name.find(name).second) return *found;
+  if (others != nullptr) return *others;
   return figures_.with([&](auto& by_kind) -> Figures& {
     figures_by_name& known = by_kind[kind];
-    if (const auto found = known.find(name); found != known.end()) return found->second;
-    const auto [entry, is_new] = known.try_emplace(std::string{known.size() < names_max ? name : other_names});
+    const bool fits = known.size() < names_max || known.contains(name);
+    const auto [entry, is_new] = known.try_emplace(std::string{fits ? name : other_names});
+    Figures& figures = entry->second;
     if (is_new) {
-      entry->second.kind = kind;
-      entry->second.name = entry->first;
+      figures.kind = kind;
+      figures.name = entry->first;
+      by_name.places[by_name.find(figures.name).first] = &figures;
     }
-    return entry->second;
+    if (!fits) by_name.others = &figures;
+    return figures;
   });
 }
 

@@ -2,51 +2,72 @@
 
 #include <array>
 #include <atomic>
+#include <bit>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "muster/actor/guarded.hpp"
+#include "muster/actor/kernel/thread_counters.hpp"
 #include "muster/actor/request_outcome.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
 namespace muster::actor_kernel {
 
-/// Counts times by their length. Thread-safe.
+/// Counts times by their length.
 struct time_histogram {
   static constexpr std::array<std::int64_t, 16> bounds_us{
       100,     500,     1'000,   2'500,     5'000,     10'000,    25'000,     50'000,
       100'000, 250'000, 500'000, 1'000'000, 2'500'000, 5'000'000, 10'000'000, 30'000'000};
 
-  void add(duration time) noexcept;
+  static constexpr std::size_t bucket_count = bounds_us.size() + 1;
 
   /// Each has the times up to its bound that no earlier one has. The last has no bound.
-  std::array<std::atomic<std::uint64_t>, bounds_us.size() + 1> buckets{};
-  /// A floating sum would need a loop to add to, and 64 bits of nanoseconds last for 584 years of waiting.
-  std::atomic<std::uint64_t> sum_ns{0};
+  std::array<std::uint64_t, bucket_count> buckets{};
+  std::uint64_t sum_ns{0};  ///< 64 bits last for 584 years of waiting
 };
 
 enum class work_kind : std::uint8_t { service, singleton, entities, run_blocking };
+inline constexpr std::size_t work_kind_count = 4;
 [[nodiscard]] std::string_view to_string(work_kind kind) noexcept;
 
 /// The metrics of one service, singleton or kind of entities on this node, or of its calls of `run_blocking`.
 /// Thread-safe.
 struct work_figures {
-  void count(request_outcome outcome) noexcept {
-    outcomes[static_cast<std::size_t>(outcome)].fetch_add(1, std::memory_order_relaxed);
-  }
+  void handle_entered() noexcept { counters_.local().add(entered_index); }
+  void handle_left() noexcept { counters_.local().add(left_index); }
+  void handle_begun(duration waited) noexcept;
+  void handle_finished(request_outcome outcome, duration took) noexcept;
+  /// For a message that no handler has seen.
+  void count(request_outcome outcome) noexcept { counters_.local().add(static_cast<std::size_t>(outcome)); }
+
+  /// The argument is an index into `request_outcome_names`.
+  [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
+  [[nodiscard]] time_histogram wait_time() const noexcept { return histogram_at(wait_index); }
+  [[nodiscard]] time_histogram handler_time() const noexcept { return histogram_at(handler_index); }
+  /// The messages in mailboxes.
+  [[nodiscard]] std::uint64_t queued_count() const noexcept;
 
   work_kind kind{};
   std::string_view name;
-  std::array<std::atomic<std::uint64_t>, request_outcome_names.size()> outcomes{};
-  time_histogram wait_time;
-  time_histogram handler_time;
-  std::atomic<std::uint64_t> queued{0};  ///< the messages in mailboxes
+
+ private:
+  // The outcomes come first. Each histogram has its sum, and then its buckets.
+  static constexpr std::size_t histogram_size = 1 + time_histogram::bucket_count;
+  static constexpr std::size_t entered_index = request_outcome_names.size();
+  static constexpr std::size_t left_index = entered_index + 1;
+  static constexpr std::size_t wait_index = left_index + 1;
+  static constexpr std::size_t handler_index = wait_index + histogram_size;
+
+  [[nodiscard]] time_histogram histogram_at(std::size_t start) const noexcept;
+
+  thread_counters<handler_index + histogram_size> counters_;
 };
 
 /// See docs/reference/actor-metrics.md#asks.
@@ -58,13 +79,15 @@ inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "
 
 /// What has become of this node's asks of one service, singleton or kind of entities. Thread-safe.
 struct ask_figures {
-  void count(ask_outcome outcome) noexcept {
-    outcomes[static_cast<std::size_t>(outcome)].fetch_add(1, std::memory_order_relaxed);
-  }
+  void count(ask_outcome outcome) noexcept { counters_.local().add(static_cast<std::size_t>(outcome)); }
+  /// The argument is an index into `ask_outcome_names`.
+  [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
 
   work_kind kind{};
   std::string_view name;
-  std::array<std::atomic<std::uint64_t>, ask_outcome_names.size()> outcomes{};
+
+ private:
+  thread_counters<ask_outcome_names.size()> counters_;
 };
 
 /// All figures of one type in an actor system. None is ever removed, so their number is bounded. Thread-safe.
@@ -75,7 +98,7 @@ class figure_table {
   static constexpr std::size_t names_max = 200;
   static constexpr std::string_view other_names = "(other)";
 
-  /// The result lives as long as the table.
+  /// The result lives as long as the table. Only a new name takes a lock.
   [[nodiscard]] Figures& of(work_kind kind, std::string_view name);
   /// Sorted by kind and name.
   [[nodiscard]] std::vector<const Figures*> all() const;
@@ -83,7 +106,17 @@ class figure_table {
  private:
   using figures_by_name = std::map<std::string, Figures, std::less<>>;
 
+  /// Finds the figures of one kind without the lock. It is a hash table with linear probing that never fills up.
+  struct index {
+    /// The place that has this name, or else the free one at which the search has ended, and what it holds.
+    [[nodiscard]] std::pair<std::size_t, Figures*> find(std::string_view name) const noexcept;
+
+    std::array<std::atomic<Figures*>, std::bit_ceil(names_max + 2)> places{};
+    std::atomic<Figures*> others{nullptr};  ///< set when no further name fits
+  };
+
   guarded<std::map<work_kind, figures_by_name>> figures_;
+  std::array<index, work_kind_count> indexes_{};  // written under the lock
 };
 
 }  // namespace muster::actor_kernel

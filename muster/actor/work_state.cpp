@@ -58,15 +58,15 @@ void work_state::handle_done() {
   if (then_) std::exchange(then_, {})();
 }
 
-void work_state::when_done(task then) {
-  if (std::exchange(has_successor_, true) || is_taken) {
+void work_state::when_done(std::shared_ptr<work_state> work, task then) {
+  if (std::exchange(work->has_successor_, true) || work->is_taken) {
     throw std::logic_error{"one awaitable cannot answer two requests"};
   }
-  if (is_done_) return then();
-  if (is_coroutine) {
-    then_ = std::move(then);
+  if (work->is_done_) return then();
+  if (work->is_coroutine) {
+    work->then_ = std::move(then);
   } else {
-    await_and_call(shared_from_this(), std::move(then));
+    await_and_call(std::move(work), std::move(then));
   }
 }
 

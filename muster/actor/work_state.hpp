@@ -16,7 +16,7 @@ namespace muster::actor_kernel {
 
 /// What an `awaitable` shares with its work. The work writes its `outcome` or `exception` on any thread, and then sends
 /// the `done_signal`. All else happens in the turns of the *owner*, the actor that has started the work.
-class work_state : public std::enable_shared_from_this<work_state> {
+class work_state {
  public:
   explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.work().generation} {}
 
@@ -39,7 +39,7 @@ class work_state : public std::enable_shared_from_this<work_state> {
   }
   /// Calls `then` in place of a waiter, at once if the work is done. Until then the work counts as one of the
   /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
-  void when_done(task then);
+  static void when_done(std::shared_ptr<work_state> work, task then);
   /// Wakes the waiters, unless a stop or restart has destroyed them.
   void handle_done();
   void handle_awaited() noexcept { was_awaited_ = true; }
@@ -56,7 +56,7 @@ class work_state : public std::enable_shared_from_this<work_state> {
  private:
   const boost::intrusive_ptr<cell> owner_;
   const std::uint64_t generation_;
-  std::vector<coroutine_set::position> waiters_;
+  std::vector<coroutine_set::position, short_lived_allocator<coroutine_set::position>> waiters_;
   task then_;
   bool has_successor_{false};
   bool is_done_{false};

@@ -19,8 +19,7 @@ std::string kind_and_name(const auto* figures) {
 void write_outcomes(metrics_text& out, const auto& all, std::span<const std::string_view> names) {
   for (const auto* const figures : all) {
     for (std::size_t i = 0; i < names.size(); ++i) {
-      out.sample(kind_and_name(figures) + ',' + metric_label("outcome", names[i]),
-                 figures->outcomes[i].load(std::memory_order_relaxed));
+      out.sample(kind_and_name(figures) + ',' + metric_label("outcome", names[i]), figures->outcome_count(i));
     }
   }
 }
@@ -29,13 +28,11 @@ void write_requests(metrics_text& out, const std::vector<const work_figures*>& a
   out.begin("requests_total", "The messages for a service, a singleton or entities, by what has become of them.");
   write_outcomes(out, all, request_outcome_names);
   out.begin_histogram("request_wait_seconds", "How long they have waited on this node.");
-  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->wait_time);
+  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->wait_time());
   out.begin_histogram("request_handler_seconds", "How long their handlers have taken.");
-  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->handler_time);
+  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->handler_time());
   out.begin("queued_requests", "Those that are in mailboxes now.");
-  for (const work_figures* const figures : all) {
-    out.sample(kind_and_name(figures), figures->queued.load(std::memory_order_relaxed));
-  }
+  for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->queued_count());
 }
 
 void write_threads(metrics_text& out, const executor_figures& threads) {

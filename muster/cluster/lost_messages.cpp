@@ -53,7 +53,7 @@ void report_lost(actor_system& system, const lost_message& message) {
   const error cause = actor_kernel::error_of(message.reason, *to, message.name);
   if (message.request) return fail_request(*system.kernel(), *message.request, cause, fate);
   for (const std::uint64_t number : *message.asks) {
-    if (const auto ask = system.kernel()->find_ask(number)) ask->handle_undelivered(message.to, cause, fate);
+    if (const auto ask = system.kernel()->asks().find(number)) ask->handle_undelivered(message.to, cause, fate);
   }
 }
 

@@ -47,13 +47,13 @@ metrics_text& metrics_text::sample(std::string_view labels, const actor_kernel::
   const auto& bounds_us = actor_kernel::time_histogram::bounds_us;
   std::uint64_t count = 0;
   for (std::size_t i = 0; i < times.buckets.size(); ++i) {
-    count += times.buckets[i].load(std::memory_order_relaxed);
+    count += times.buckets[i];
     const std::string bound =
         i < bounds_us.size() ? fmt::to_string(in_seconds(std::chrono::microseconds{bounds_us[i]})) : "+Inf";
     write("_bucket", fmt::format("{},{}", labels, metric_label("le", bound)), count);
   }
   constexpr double ns_per_second = 1e9;
-  write("_sum", labels, static_cast<double>(times.sum_ns.load(std::memory_order_relaxed)) / ns_per_second);
+  write("_sum", labels, static_cast<double>(times.sum_ns) / ns_per_second);
   return write("_count", labels, count);
 }
 

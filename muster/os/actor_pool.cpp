@@ -8,6 +8,7 @@
 
 #include "muster/actor/turn_watch.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/metrics_clock.hpp"
 #include "muster/os/own_threads.hpp"
 #include "muster/os/pool_monitor.hpp"
 #include "muster/os/processors.hpp"
@@ -114,7 +115,7 @@ result<std::shared_ptr<socket_poller>> actor_pool::poller() { return parts_->sha
 
 instant actor_pool::now() const { return os::now(); }
 
-std::function<instant()> actor_pool::clock_for_senders() const { return os::now; }
+std::function<instant()> actor_pool::clock_for_senders() const { return metrics_clock(); }
 
 duration actor_pool::blocking_delay() const { return parts_->shared.blocking_delay(); }
 

@@ -52,14 +52,14 @@ bool turn_chain::record_send() noexcept {
 
 void turn_chain::record_pause() noexcept { last_send_time = {}; }
 
-bool turn_chain::is_running(const runnable& turn) noexcept { return current_chain.running == &turn; }
-
 bool turn_chain::is_on_sender_thread(const void* pool) noexcept {
   return current_chain.pool == pool && current_chain.is_on_sender;
 }
 
 bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
-  if (current_chain.pool != pool || !current_chain.is_brief || current_chain.successor != nullptr) return false;
+  if (current_chain.pool != pool || current_chain.successor != nullptr) return false;
+  // A turn that schedules itself is about to end, like a brief one.
+  if (!current_chain.is_brief && current_chain.running != &turn) return false;
   if (current_chain.is_on_sender ? !turn.suits_tellers() : needs_separate_thread(turn)) return false;
   current_chain.successor = &turn;
   return true;

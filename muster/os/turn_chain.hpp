@@ -9,8 +9,9 @@ namespace muster::os {
 /// Runs a chain of turns on one thread, without a lock or a queue. A *turn* is one call of `runnable::run`. A turn is
 /// *brief* if its runnable declares that it is short and never blocks (`runnable::is_brief`). When a brief turn
 /// schedules other turns, the first of them (its *successor*) runs next on the same thread, because waking another
-/// thread takes longer than most turns. The state is thread-local; the argument `pool` only tells thread pools apart,
-/// and is never dereferenced.
+/// thread takes longer than most turns. A turn that schedules itself is its own successor, which its thread queues when
+/// the turn has ended. The state is thread-local; the argument `pool` only tells thread pools apart, and is never
+/// dereferenced.
 class turn_chain {
  public:
   /// The kind of thread on which the chain runs. It decides which turns may join the chain. A *system turn* calls no
@@ -34,7 +35,6 @@ class turn_chain {
   [[nodiscard]] static bool record_send() noexcept;
   /// Records that this thread has run out of work. That counts as a pause, however short it is.
   static void record_pause() noexcept;
-  [[nodiscard]] static bool is_running(const runnable& turn) noexcept;
   /// True if this thread is running a turn of `pool` as a `thread_kind::sender`.
   [[nodiscard]] static bool is_on_sender_thread(const void* pool) noexcept;
   /// Makes `turn` the successor of the current turn. Returns false if the caller must queue it instead.

@@ -99,7 +99,7 @@ void turn_threads::drain() {
 void turn_threads::execute(runnable& turn, urgency turn_urgency) {
   worker* const self = this_worker();
   const bool may_follow = self != nullptr && self->keeps_followers_of == this && turn.turns() == turn_kind::plain &&
-                          allows_followers_ && self->follower == nullptr && !turn_chain::is_running(turn);
+                          allows_followers_ && self->follower == nullptr;
   if (may_follow) {
     // The lookout writes `allows_followers_` before it reads the followers. So one of us sees the other's write.
     self->follower = &turn;
@@ -196,6 +196,8 @@ void turn_threads::work() noexcept {
   while (true) {
     runnable* const turn = schedule_.start_turn(self.current_slot);
     if (turn == nullptr) {
+      // The successor that this thread has queued may wait for a slot that a blocked turn holds.
+      if (schedule_.has_waiting_turns()) wake_monitor_if_needed();
       if (sleep(self, lock)) continue;
       break;
     }

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "muster/os/actor_pool.test.hpp"
+#include "muster/os/turn_chain.hpp"
 #include "tests/support/eventually.hpp"
 
 namespace muster::os {
@@ -51,6 +52,38 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   // Two threads stay: one for the turns of user actors and one for those of system actors. `threads_alive` may be
   // lower, because it counts only threads that ran a turn.
   EXPECT_TRUE(eventually([&] { return threads_alive <= 2; }));
+  threads.drain();
+}
+
+TEST(turn_threads, do_not_forget_a_turn_that_yields_after_it_has_lent_its_slot) {
+  const int pool = 0;
+  std::atomic<bool> is_check_requested{false};
+  turn_threads threads{
+      {.name = "test", .idle_timeout = std::chrono::hours{1}}, &pool, [&] { is_check_requested = true; }};
+  const auto check_until = [&](const auto& condition) {
+    return eventually([&] { return threads.check_threads() == instant_never && condition(); });
+  };
+  std::atomic<int> step{0};
+  const auto go_to = [&](int next) {
+    step = next;
+    step.notify_all();
+  };
+  function_turn yielder{/*is_brief=*/false, [&] {
+                          if (step == 2) return go_to(3);
+                          for (const int earlier : {0, 1}) step.wait(earlier);
+                          EXPECT_TRUE(turn_chain::try_set_successor(&pool, yielder));
+                        }};
+  function_turn blocker{/*is_brief=*/false, [&] {
+                          go_to(1);
+                          for (const int earlier : {1, 2}) step.wait(earlier);
+                        }};
+  threads.execute(yielder);
+  threads.execute(blocker);
+  EXPECT_TRUE(check_until([&] { return step == 1; }));
+  is_check_requested = false;
+  go_to(2);
+  EXPECT_TRUE(eventually([&] { return is_check_requested.load(); }));
+  EXPECT_TRUE(check_until([&] { return step == 3; }));
   threads.drain();
 }
 

@@ -74,7 +74,7 @@ std::size_t dispatcher::waiting_count() const {
 
 std::vector<std::uint64_t> dispatcher::sent_asks(
     const std::function<bool(const route_table&, key_hash)>& matches) const {
-  const auto asks = setup_.kernel->find_asks([prefix = setup_.path + '/'](const actor_kernel::pending_ask& ask) {
+  const auto asks = setup_.kernel->asks().find_all([prefix = setup_.path + '/'](const actor_kernel::pending_ask& ask) {
     return ask.target() != nullptr && !ask.target()->is_remote() && ask.target()->stands_for_key() &&
            ask.target()->path().starts_with(prefix);
   });

@@ -22,7 +22,7 @@ void stranded_asks::fail_dead(const cluster::member_snapshot& members, const std
     const error cause{errc::unavailable,
                       fmt::format("the node '{}', which had the request for '{}', is gone", host.name, setup.name)};
     for (const std::uint64_t number : asks) {
-      if (const auto ask = setup.kernel->find_ask(number)) ask->fail_with(cause);
+      if (const auto ask = setup.kernel->asks().find(number)) ask->fail_with(cause);
     }
     return true;
   });

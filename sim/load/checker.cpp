@@ -107,7 +107,9 @@ void checker::check_at_end() {
 
 void checker::check_metrics_at_end(const programs::process& host) {
   for (const auto* const figures : host.system->kernel()->instruments().figures.all()) {
-    if (figures->queued != 0) run_.report_violation("{} counts queued requests for {}", host.name, figures->name);
+    if (figures->queued_count() != 0) {
+      run_.report_violation("{} counts queued requests for {}", host.name, figures->name);
+    }
   }
 }
 

@@ -1,7 +1,7 @@
 # Counts the instructions of single operations, which show a loss that times hide in their noise. ./dev sources this.
 
 count_instructions() {
-  local commit=$latest_release released operation now before
+  local commit=$latest_release released operation kind now before
   released=build/bench/release-${commit:0:8}
   mkdir -p "$released"
   extract_released "$commit" "$released"
@@ -14,17 +14,20 @@ count_instructions() {
   build release bench-instructions
   printf '| instructions of one operation | now | last release |\n| --- | ---: | ---: |\n'
   for operation in round-trip ask many-to-one spawn; do
-    now=$(instructions_of . "$operation")
-    before=$(instructions_of "$released" "$operation")
-    echo "| $operation | $now | $before |"
+    for kind in plain registered; do
+      [ "$operation $kind" != "spawn registered" ] || continue
+      now=$(instructions_of . "$operation" $kind)
+      before=$(instructions_of "$released" "$operation" $kind)
+      echo "| $operation, $kind | $now | $before |"
+    done
   done
 }
 
-# The median of three samples. Each is the difference of two runs, so the program's start does not count.
-instructions_of() { # instructions_of CHECKOUT OPERATION
+# The difference of two runs, so the program's start does not count.
+instructions_of() { # instructions_of CHECKOUT OPERATION KIND
   local count
-  for count in 20000 60000 20000 60000 20000 60000; do
+  for count in 20000 60000; do
     valgrind --tool=callgrind --callgrind-out-file=build/bench/callgrind.out --log-fd=1 \
-      "$1/build/release/bin/bench-instructions" "$2" "$count" || exit
-  done | awk '/Collected/ { if (runs++ % 2) print int(($NF - short) / 40000); short = $NF }' | sort -n | sed -n 2p
+      "$1/build/release/bin/bench-instructions" "$2" "$3" "$count" || exit
+  done | awk '/Collected/ { if (runs++) print int(($NF - short) / 40000); short = $NF }'
 }

@@ -7,7 +7,7 @@
 
 namespace muster::actor_kernel {
 
-/// While it lives, the thread that has made it keeps a few freed blocks of each small size. An ask needs eight blocks
+/// While it lives, the thread that has made it keeps a few freed blocks of each small size. An ask needs nine blocks
 /// for a microsecond, and the general allocator takes five times as long for each. Any thread may free any block.
 class block_cache {
  public:
@@ -50,14 +50,19 @@ struct short_lived_allocator {
   explicit(false) short_lived_allocator(short_lived_allocator<Other>) noexcept {}
 
   [[nodiscard]] T* allocate(std::size_t count) {
-    if (alignof(T) != alignof(void*) || count != 1) return std::allocator<T>{}.allocate(count);
+    if (!is_cached(count)) return std::allocator<T>{}.allocate(count);
     return static_cast<T*>(block_cache::allocate(sizeof(T)));
   }
   void deallocate(T* block, std::size_t count) noexcept {
-    if (alignof(T) != alignof(void*) || count != 1) return std::allocator<T>{}.deallocate(block, count);
+    if (!is_cached(count)) return std::allocator<T>{}.deallocate(block, count);
     block_cache::deallocate(static_cast<void*>(block), sizeof(T));
   }
   friend bool operator==(short_lived_allocator, short_lived_allocator) noexcept { return true; }
+
+ private:
+  static constexpr bool is_cached(std::size_t count) noexcept {
+    return count == 1 && alignof(T) >= alignof(void*) && alignof(T) <= __STDCPP_DEFAULT_NEW_ALIGNMENT__;
+  }
 };
 
 }  // namespace muster::actor_kernel

@@ -46,7 +46,7 @@ class intake {
   void handle_left(envelope& item) noexcept {
     if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
     if (item.request) admission_.handle_left(*item.request);
-    meter_.handle_left(item);
+    meter_.handle_left(item, owner_);
   }
   void reject_leftover(envelope& item) noexcept;
 

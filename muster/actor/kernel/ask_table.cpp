@@ -1,0 +1,142 @@
+#include "muster/actor/kernel/ask_table.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "muster/actor/kernel/thread_counters.hpp"
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/stopped_endpoint.hpp"
+
+namespace muster::actor_kernel {
+namespace {
+
+constexpr timer_key no_alarm{instant_never, 0};
+
+struct open_ask {
+  ask_table::ask_ptr ask;
+  std::vector<std::shared_ptr<void>> tokens{};  ///< see `hold_until_ended`
+};
+
+}  // namespace
+
+struct alignas(cache_line_bytes) ask_table::shard {
+  std::map<std::uint64_t, open_ask, std::less<>, short_lived_allocator<std::pair<const std::uint64_t, open_ask>>> asks;
+  /// The timeouts of the asks, without those that have fired.
+  std::set<timer_key, std::less<>, short_lived_allocator<timer_key>> timeouts;
+  /// The shard's entry in the `timer_queue`. It is never later than the first timeout, but its ask may have ended.
+  timer_key alarm_key{no_alarm};
+  bool is_closed{false};
+};
+
+/// The target of a timer must be an endpoint. This one takes no message.
+class ask_table::alarm final : public stopped_target {
+ public:
+  explicit alarm(ask_table& owner) : stopped_target{owner.kernel_.shared_from_this(), {}}, owner_{owner} {}
+
+  [[nodiscard]] erased_acceptor find_acceptor(const message_type&) const noexcept override { return nullptr; }
+  void handle_timer(std::uint64_t number) override { owner_.handle_alarm(number); }
+
+ private:
+  ask_table& owner_;
+};
+
+ask_table::ask_table(kernel_state& kernel)
+    : kernel_{kernel}, shards_{std::make_unique<std::array<guarded<shard>, shard_count>>()} {}
+
+ask_table::~ask_table() = default;
+
+guarded<ask_table::shard>& ask_table::shard_of(std::uint64_t number) const noexcept {
+  return (*shards_)[number % shard_count];
+}
+
+std::uint64_t ask_table::next_number(const cell* asker) noexcept {
+  // The high bits of an actor's hash spread well, even if the actors' numbers are a multiple of `shard_count` apart.
+  const std::uint64_t wanted = asker != nullptr ? asker->hash() / (SIZE_MAX / shard_count + 1) : 0;
+  const std::uint64_t first = kernel_.next_unique_number(/*count=*/shard_count);
+  return first + (wanted - first) % shard_count;
+}
+
+bool ask_table::add(pending_ask& ask) {
+  const timer_key& key = ask.timer();
+  return shard_of(key.number).with([&](shard& locked) {
+    if (locked.is_closed) return false;
+    // Numbers and timeouts usually arrive in order. The hints spare them the search.
+    locked.asks.emplace_hint(locked.asks.end(), key.number, open_ask{&ask});
+    locked.timeouts.emplace_hint(locked.timeouts.end(), key);
+    if (key < locked.alarm_key) set_alarm(locked, key);
+    return true;
+  });
+}
+
+void ask_table::remove(const pending_ask& ask) {
+  const timer_key key = ask.timer();
+  // Return the extracted entry, so that the ask and its tokens are destroyed outside the lock.
+  (void)shard_of(key.number).with([&](shard& locked) {
+    locked.timeouts.erase(key);
+    return locked.asks.extract(key.number);
+  });
+}
+
+void ask_table::set_alarm(shard& locked, const timer_key& key) {
+  if (locked.alarm_key != no_alarm) kernel_.timers().cancel(locked.alarm_key);
+  locked.alarm_key = std::min(key, no_alarm);
+  if (locked.alarm_key != no_alarm) kernel_.timers().add(key, new alarm{*this});
+}
+
+// Each timeout gets its own alarm, even if it is due already, so that it keeps its place among the other timers.
+void ask_table::handle_alarm(std::uint64_t number) {
+  ask_ptr expired;
+  shard_of(number).with([&](shard& locked) {
+    const auto found = locked.asks.find(number);
+    if (found != locked.asks.end() && locked.timeouts.erase(found->second.ask->timer()) != 0) {
+      expired = found->second.ask;
+    }
+    set_alarm(locked, locked.timeouts.empty() ? no_alarm : *locked.timeouts.begin());
+  });
+  if (expired) expired->handle_timer(number);
+}
+
+std::vector<ask_table::ask_ptr> ask_table::close() {
+  for (auto& each : *shards_) each.with([](shard& locked) { locked.is_closed = true; });
+  auto unanswered = find_all([](const pending_ask&) { return true; });
+  for (const ask_ptr& ask : unanswered) remove(*ask);
+  return unanswered;
+}
+
+ask_table::ask_ptr ask_table::find(std::uint64_t number) const {
+  return shard_of(number).with([&](const shard& locked) {
+    const auto found = locked.asks.find(number);
+    return found != locked.asks.end() ? found->second.ask : nullptr;
+  });
+}
+
+std::vector<ask_table::ask_ptr> ask_table::find_all(const std::function<bool(const pending_ask&)>& matches) const {
+  std::vector<ask_ptr> found;
+  for (const auto& each : *shards_) {
+    each.with([&](const shard& locked) {
+      for (const auto& [number, entry] : locked.asks) {
+        if (matches(*entry.ask)) found.push_back(entry.ask);
+      }
+    });
+  }
+  std::ranges::sort(found, {}, [](const ask_ptr& ask) { return ask->incarnation(); });
+  return found;
+}
+
+bool ask_table::hold_until_ended(const std::shared_ptr<void>& token) { return hold_from(/*first_shard=*/0, token); }
+
+// It keeps each lock until it has seen all shards. Otherwise it could miss both an ask that ends, and the retry that
+// the ask has started in another shard.
+bool ask_table::hold_from(std::size_t first_shard, const std::shared_ptr<void>& token) {
+  if (first_shard == shard_count) return false;
+  return (*shards_)[first_shard].with([&](shard& locked) {
+    if (token) {
+      for (auto& [number, entry] : locked.asks) entry.tokens.push_back(token);
+    }
+    return hold_from(first_shard + 1, token) || !locked.asks.empty();
+  });
+}
+
+}  // namespace muster::actor_kernel

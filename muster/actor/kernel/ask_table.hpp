@@ -1,0 +1,58 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "muster/actor/ask.hpp"
+
+namespace muster::actor_kernel {
+
+/// The open asks of an actor system, and their timeouts. Thread-safe.
+///
+/// The table has `shard_count` shards with a lock each. All asks of one actor are in the same shard, and an ask's
+/// number names its shard. A shard has a single timer, which it does not postpone. So an ask that is answered in time
+/// takes only the lock of its shard. See docs/internals/adr/0055.
+class ask_table {
+ public:
+  using ask_ptr = boost::intrusive_ptr<pending_ask>;
+  static constexpr std::size_t shard_count = 32;
+
+  explicit ask_table(kernel_state& kernel);
+  ask_table(const ask_table&) = delete;
+  ask_table& operator=(const ask_table&) = delete;
+  ~ask_table();
+
+  /// The number for a new ask of this actor, or of a thread if it is null. Later asks have higher numbers.
+  [[nodiscard]] std::uint64_t next_number(const cell* asker) noexcept;
+  /// The ask gets `handle_timer` when its time is up. Returns false after `close`.
+  [[nodiscard]] bool add(pending_ask& ask);
+  void remove(const pending_ask& ask);
+  /// Removes all asks and returns them, oldest first.
+  [[nodiscard]] std::vector<ask_ptr> close();
+
+  /// Null if the ask has ended.
+  [[nodiscard]] ask_ptr find(std::uint64_t number) const;
+  /// The open asks that match, oldest first. `matches` runs under a lock.
+  [[nodiscard]] std::vector<ask_ptr> find_all(const std::function<bool(const pending_ask&)>& matches) const;
+  /// Keeps a copy of `token`, unless it is null, until the asks that are open now have ended. Returns false if there
+  /// are none.
+  bool hold_until_ended(const std::shared_ptr<void>& token);
+
+ private:
+  struct shard;
+  class alarm;
+
+  [[nodiscard]] guarded<shard>& shard_of(std::uint64_t number) const noexcept;
+  void set_alarm(shard& locked, const timer_key& key);
+  void handle_alarm(std::uint64_t number);
+  bool hold_from(std::size_t first_shard, const std::shared_ptr<void>& token);
+
+  kernel_state& kernel_;
+  const std::unique_ptr<std::array<guarded<shard>, shard_count>> shards_;
+};
+
+}  // namespace muster::actor_kernel

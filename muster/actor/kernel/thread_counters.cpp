@@ -1,0 +1,44 @@
+#include "muster/actor/kernel/thread_counters.hpp"
+
+#include <bit>
+#include <limits>
+
+namespace muster::actor_kernel {
+namespace {
+
+static_assert(thread_slots_max == std::numeric_limits<std::uint64_t>::digits);
+constexpr std::size_t slot_not_chosen = thread_slots_max + 1;
+
+std::atomic<std::uint64_t> taken_slots{0};  // one bit for each
+// This is not a member of the lease, because the destructors of other thread-local objects may still send messages.
+thread_local std::size_t own_slot{slot_not_chosen};
+
+class slot_lease {
+ public:
+  slot_lease() noexcept {
+    std::uint64_t taken = taken_slots.load();
+    do {
+      own_slot = static_cast<std::size_t>(std::countr_one(taken));
+    } while (own_slot < thread_slots_max && !taken_slots.compare_exchange_weak(taken, taken | own_bit()));
+  }
+  slot_lease(const slot_lease&) = delete;
+  slot_lease& operator=(const slot_lease&) = delete;
+  ~slot_lease() {
+    if (own_slot < thread_slots_max) taken_slots.fetch_and(~own_bit());
+    own_slot = thread_slots_max;
+  }
+
+ private:
+  [[nodiscard]] static std::uint64_t own_bit() noexcept { return std::uint64_t{1} << own_slot; }
+};
+
+[[gnu::noinline]] void lease_slot() noexcept { thread_local const slot_lease held; }
+
+}  // namespace
+
+std::size_t this_thread_slot() noexcept {
+  if (own_slot == slot_not_chosen) lease_slot();
+  return own_slot;
+}
+
+}  // namespace muster::actor_kernel

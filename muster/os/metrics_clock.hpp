@@ -1,0 +1,54 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::os {
+
+/// Reads the steady clock about once in 100 microseconds, and extrapolates in between from the processor's cycle
+/// counter, which takes a third of the time to read. Its usual error is below a microsecond. It may step back by as
+/// much, so it suits measurements but not timeouts. One thread may use it.
+///
+/// `Source` has the functions `cycles()` and `now()`.
+template <typename Source>
+class extrapolated_clock {
+ public:
+  /// Beyond either limit, it reads the steady clock again. So a counter that jumps causes no larger error.
+  static constexpr std::uint64_t cycles_max = 1U << 18U;
+  static constexpr duration extrapolation_max = std::chrono::microseconds{250};
+
+  [[nodiscard]] instant now(const Source& source) noexcept {
+    const std::uint64_t cycles = source.cycles();
+    const std::uint64_t elapsed = cycles - anchor_cycles_;
+    if (elapsed >= cycles_max) return set_anchor(source, cycles);
+    if (time_of_cycles_max_ == duration{0}) return source.now();
+    return anchor_time_ + time_of_cycles_max_ * static_cast<duration::rep>(elapsed) / duration::rep{cycles_max};
+  }
+
+ private:
+  [[gnu::noinline]] instant set_anchor(const Source& source, std::uint64_t cycles) noexcept {
+    constexpr std::uint64_t reading_cycles_max = 1000;
+    const instant time = source.now();
+    // If the thread was interrupted, the two readings do not belong together.
+    if (source.cycles() - cycles > reading_cycles_max) return time;
+    const double share = static_cast<double>(cycles_max) / static_cast<double>(cycles - anchor_cycles_);
+    const auto measured = std::chrono::duration_cast<duration>((time - anchor_time_) * share);
+    time_of_cycles_max_ = anchor_cycles_ != 0 && measured <= extrapolation_max ? measured : duration{0};
+    anchor_cycles_ = cycles;
+    anchor_time_ = time;
+    return time;
+  }
+
+  std::uint64_t anchor_cycles_{0};
+  instant anchor_time_{};
+  duration time_of_cycles_max_{0};  // 0 while the counter's rate is unknown
+};
+
+/// Returns a function that any thread may call. It is an `extrapolated_clock` on x86-64 if Linux itself keeps the time
+/// with the cycle counter, and otherwise `os::now`.
+[[nodiscard]] std::function<instant()> metrics_clock();
+
+}  // namespace muster::os
