@@ -67,7 +67,11 @@ void handler_history::handle_blocking(const message_type* type) {
 void handler_history::handle_answered(const request_record& request, instant now) {
   if (request.has_refused_call.load(std::memory_order_relaxed)) return;  // its short time proves nothing
   const bool is_late = now >= request.time.deadline;
-  const bool has_queued = have_calls_waited_long(request);
+  // During an overload, refusals keep the waits at about a third of the timeout. A wait that is a little shorter by
+  // chance must not end that state, or all requests would be admitted until the callee refuses their calls.
+  const duration nested_wait{request.nested_wait.load(std::memory_order_relaxed)};
+  const bool has_queued =
+      calls_limit_.is_overloaded() ? nested_wait > request.time.timeout() / 16 : have_calls_waited_long(request);
   if (is_late && request.has_blocked) blocking_limit_.handle_missed(request);
   if (is_late && has_queued) calls_limit_.handle_missed(request);
   const std::uint32_t call_count = request.open_calls_max.load(std::memory_order_relaxed);
@@ -75,8 +79,7 @@ void handler_history::handle_answered(const request_record& request, instant now
 
   const duration length = now - request.begun_at;
   // Calls that were made at once have waited at once.
-  const duration calls_wait =
-      has_queued ? std::min(duration{request.nested_wait.load(std::memory_order_relaxed)}, length) : duration{0};
+  const duration calls_wait = has_queued ? std::min(nested_wait, length) : duration{0};
   const duration lifetime = request.time.timeout();
   entries_.with([&](std::vector<entry>& entries) {
     entry& known = entry_of(entries, request.handled_type);

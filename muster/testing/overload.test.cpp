@@ -293,8 +293,7 @@ TEST_P(under_load, a_service_refuses_before_its_calls_with_the_same_timeout_are_
   for (const int burst : {1, 6}) {
     learnt_by = nodes_["a"].system.now() + 4s;
     EXPECT_GE(answered(load(service(), burst, 10ms, 12s)), 480U) << "of 600";
-    // The service learns from a few samples, so now and then it admits one wave too many.
-    EXPECT_LE(late_failures, 20) << "of 400, with bursts of " << burst;
+    EXPECT_EQ(late_failures, 0) << "of 400, with bursts of " << burst;
   }
 }
 
