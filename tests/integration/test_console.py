@@ -80,6 +80,36 @@ class ConsoleTest(ServiceTest):
         self.page.wait_text("The application is as in this version.")
         self.assertEqual(self.admin.getAllServerIds(), ["a"])
 
+    def test_a_servers_page_shows_the_values_of_its_environment_only_when_asked(self):
+        self.start_as_admin()
+        self.deploy(server("a", envs=["PASSWORD=sesame=1"]), server("b", envs=["TOKEN=tulip"]))
+        self.open("servers", "a")
+        self.page.wait_text("PASSWORD=(hidden)")
+        self.assertNotIn("sesame", self.page.page_source)
+        self.page.one(".facts [type=checkbox]").click()
+        self.page.wait_text("PASSWORD=sesame=1")
+        self.open("servers", "b")
+        self.page.wait_text("TOKEN=(hidden)")
+
+    def test_a_services_table_links_to_the_node_of_each_instance(self):
+        self.start_as_admin()
+        self.deploy(member("a"), groups=[group()])
+        self.open("services", "group")
+        self.page.click("node1", "table[aria-label=instances]")
+        self.page.wait_text("node1", "h1")
+
+    def test_events_are_not_cut_off_at_1280_pixels_and_scrolling_reaches_the_oldest(self):
+        self.start_replicas()
+        for number in range(100):
+            self.agent.register(f"{'long' * 15}-{number}-end")
+        self.page.resize(1280, 800)
+        self.open("events")
+        self.page.wait_text("-99-end", "tbody")
+        is_cut = "return [...document.querySelectorAll('html, .sideways, td')].some(e => e.scrollWidth > e.clientWidth)"
+        self.assertFalse(self.page.execute_script(is_cut))
+        scroll_down = "scrollTo(0, 1e9); return document.body.innerText"
+        wait_until(lambda: "-0-end" in self.page.execute_script(scroll_down), "the oldest event is shown")
+
     def test_a_killed_server_becomes_a_problem_and_recovers(self):
         self.start_as_admin()
         self.deploy(member("a", activation="manual"), groups=[group()])
@@ -181,6 +211,8 @@ class ConsoleTest(ServiceTest):
         self.admin.startServer("a")
         file.unlink()
         self.page.one("textarea").send_keys("loud")
+        self.page.wait_text("(hidden)", ".changes")
+        self.page.one("main [type=checkbox]").click()
         self.page.wait_text("Volume", ".changes")
         self.page.confirm("Deploy")
         self.page.wait_text("1 of 1 server switched")

@@ -5,6 +5,7 @@ import type { Change } from "../data/types";
 import { readXmlFiles, type XmlFiles } from "../data/xml_files";
 import { Action } from "../parts/action";
 import { Card, Empty, Failure, Link, Page } from "../parts/layout";
+import { useShowValues } from "../parts/show_values";
 import { count } from "../parts/text";
 import { RolloutCard } from "./applications";
 import { Difference, Excerpt } from "./difference";
@@ -68,6 +69,7 @@ function DeployAction({ change: { name, servers, outcome }, body }: { change: Ch
 }
 
 export function Deploy(): ReactElement {
+  const [showsValues, checkbox] = useShowValues();
   const [files, setFiles] = useState<XmlFiles>({});
   const [main, setMain] = useState("");
   const [words, setWords] = useState("");
@@ -113,7 +115,7 @@ export function Deploy(): ReactElement {
               <input type="file" multiple onChange={choose} />
             </label>
             <label className="link">
-              Or choose a whole folder
+              Or choose a whole directory
               <input className="unseen" type="file" {...{ webkitdirectory: "" }} onChange={choose} />
             </label>
           </div>
@@ -155,8 +157,16 @@ export function Deploy(): ReactElement {
         </p>
       )}
       {change && change.outcome !== "unchanged" && (
-        <Card title={`${change.name} will be ${change.outcome}`} aside={<DeployAction change={change} body={body} />}>
-          <Difference change={change} />
+        <Card
+          title={`${change.name} will be ${change.outcome}`}
+          aside={
+            <span className="row">
+              {checkbox}
+              <DeployAction change={change} body={body} />
+            </span>
+          }
+        >
+          <Difference change={change} hidesValues={!showsValues} />
         </Card>
       )}
     </Page>

@@ -32,7 +32,7 @@ export function Excerpt({ files, sentence }: { files: XmlFiles; sentence: string
 interface DifferenceProps {
   change: Pick<Change, "servers" | "changes">;
   /** Any value may be a secret, because a descriptor's variables can stand anywhere. */
-  hidesValues?: boolean;
+  hidesValues: boolean;
 }
 
 export function Difference({ change: { servers, changes }, hidesValues }: DifferenceProps): ReactElement {

@@ -45,7 +45,7 @@ export function Events(): ReactElement {
   const { replica } = useGrid().caller;
   const master = useReplicas().find(({ role, name }) => role === "master" && name !== replica);
   const empty = (
-    <Empty title="No events yet">Deploy an application, register a service or steer a server, and it shows here.</Empty>
+    <Empty title="No events yet">Deploy an application, register a service or start a server, and it shows here.</Empty>
   );
   return (
     <Page
@@ -65,7 +65,7 @@ export function Events(): ReactElement {
       <Failure sentence={failure} />
       {events && (
         <Card>
-          <Table noun="events" rows={events} columns={columns} keepsOrder empty={empty} />
+          <Table noun="events" rows={events} columns={columns} keepsOrder wraps empty={empty} />
         </Card>
       )}
     </Page>

@@ -6,6 +6,7 @@ import type { Server, ServerDetail } from "../data/types";
 import { Action } from "../parts/action";
 import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
+import { useShowValues } from "../parts/show_values";
 import { State } from "../parts/state";
 import { Ago, inSeconds, mebibytes } from "../parts/text";
 import { Log } from "./log";
@@ -36,6 +37,18 @@ function ServerActions({ server: { id, node, state, enabled } }: { server: Serve
   );
 }
 
+function Environment({ variables }: { variables: string[] }): ReactElement {
+  const [showsValues, checkbox] = useShowValues();
+  return (
+    <>
+      <p>
+        <code>{variables.map((one) => (showsValues ? one : one.replace(/=.*/s, "=(hidden)"))).join(" ")}</code>
+      </p>
+      {checkbox}
+    </>
+  );
+}
+
 function KnownServer({ server }: { server: Server }): ReactElement {
   const application = useGrid().applications.get(server.application);
   const revision = useMemo(() => [server, application], [server, application]);
@@ -58,9 +71,11 @@ function KnownServer({ server }: { server: Server }): ReactElement {
               Started: server.started_at && <Ago time={server.started_at} />,
               Restarts: server.restarts,
               Memory: mebibytes(server.memory_bytes),
-              "Processor time": inSeconds(server.cpu_s),
+              "CPU time": inSeconds(server.cpu_s),
               Command: detail?.exe && <code>{[detail.exe, ...(detail.options ?? [])].join(" ")}</code>,
-              Environment: !!detail?.environment?.length && <code>{detail.environment.join(" ")}</code>,
+              Environment: !!detail?.environment?.length && (
+                <Environment key={server.id} variables={detail.environment} />
+              ),
             }}
           />
         </Card>

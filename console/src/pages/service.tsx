@@ -1,4 +1,4 @@
-import { type ReactElement, useMemo } from "react";
+import { type ReactElement, type ReactNode, useMemo } from "react";
 import { path, post, remove } from "../data/client";
 import { serviceKey, serviceState, useGrid } from "../data/grid";
 import { href, useParameter } from "../data/location";
@@ -23,6 +23,7 @@ const addressOf = ({ address, port }: Instance): string | null =>
 const keyOf = ({ source, server, node, id }: Instance): string => `${server || !node ? source : node}/${id}`;
 /** Only its agent can change an instance that was registered there. */
 const isInDatabase = ({ source, node }: Instance): boolean => source === "registered" && !node;
+const nodeOf = ({ node, server }: Instance): ReactNode => (node && server ? <Link page="nodes" name={node} /> : node);
 
 const columnsOf = (service: string): Column<Instance>[] => [
   {
@@ -30,6 +31,7 @@ const columnsOf = (service: string): Column<Instance>[] => [
     value: ({ id }) => id,
     cell: (one) => <a href={href("services", service, { instance: keyOf(one) })}>{one.id}</a>,
   },
+  { title: "Node", width: "12%", value: ({ node }) => node, cell: nodeOf },
   { title: "Address", value: addressOf, cell: (one) => <code>{addressOf(one)}</code> },
   { title: "Source", width: "7rem", value: ({ source }) => source },
   {
@@ -38,7 +40,7 @@ const columnsOf = (service: string): Column<Instance>[] => [
     value: ({ since }) => since,
     cell: ({ since }) => <Ago time={since} />,
   },
-  { title: "Reason", width: "30%", value: ({ reason }) => reason },
+  { title: "Reason", width: "20%", value: ({ reason }) => reason },
 ];
 
 function InstanceActions({ instance, service }: { instance: Instance; service: string }): ReactElement {
@@ -104,7 +106,7 @@ const CheckItem = ({ check }: { check: Check }): ReactElement => (
 );
 
 function InstancePage({ instance, service }: { instance: Instance; service: string }): ReactElement {
-  const { source, server, node, ports = {}, tags, meta, checks, history } = instance;
+  const { source, server, ports = {}, tags, meta, checks, history } = instance;
   return (
     <Page
       title={instance.id}
@@ -123,7 +125,7 @@ function InstancePage({ instance, service }: { instance: Instance; service: stri
               ),
               Source: source,
               Server: server && <Link page="servers" name={server} />,
-              Node: node && server ? <Link page="nodes" name={node} /> : node,
+              Node: nodeOf(instance),
               Since: <Ago time={instance.since} />,
               Tags: tags.length > 0 && <Tags tags={tags} />,
               Metadata: Object.keys(meta).length > 0 && (

@@ -1,5 +1,5 @@
 // The versions of an application, and the way back to one of them.
-import { type ReactElement, useState } from "react";
+import { type ReactElement } from "react";
 import { path, post } from "../data/client";
 import { useRight } from "../data/grid";
 import { useParameter } from "../data/location";
@@ -7,22 +7,20 @@ import { useAnswer } from "../data/polling";
 import type { Application, Rollback, Version } from "../data/types";
 import { Action } from "../parts/action";
 import { Card, Failure } from "../parts/layout";
+import { useShowValues } from "../parts/show_values";
 import { type Column, Table } from "../parts/table";
 import { Ago } from "../parts/text";
 import { Difference } from "./difference";
 
 function RollbackCard({ application, version }: { application: Application; version: string }): ReactElement {
   const { name, revision } = application;
-  const [showsValues, setShowsValues] = useState(false);
+  const [showsValues, checkbox] = useShowValues();
   const target = path`applications/${name}/rollback?version=${version}`;
   const { answer, failure } = useAnswer<Rollback>(target, revision);
   const lost = answer?.deletes_data_of ?? [];
   const controls = answer?.outcome === "updated" && (
     <span className="row">
-      <label className="row">
-        <input type="checkbox" checked={showsValues} onChange={() => setShowsValues(!showsValues)} />
-        Show values
-      </label>
+      {checkbox}
       <Action
         verb="Roll back"
         subject={`${name} to version ${version}`}

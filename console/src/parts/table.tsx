@@ -22,6 +22,8 @@ interface TableProps<Row> {
   stateOf?: (row: Row) => string;
   keepsOrder?: boolean;
   isBare?: boolean;
+  /** Shows each cell whole, on several lines if necessary. */
+  wraps?: boolean;
   empty?: ReactNode;
 }
 
@@ -46,11 +48,13 @@ function compareBy<Row>({ value }: Column<Row>, left: Row, right: Row): number {
   return typeof a === "number" && typeof b === "number" ? a - b : byName(String(a), String(b));
 }
 
-function Body<Row>({ rows, columns }: Pick<TableProps<Row>, "rows" | "columns">): ReactElement {
+function Body<Row>({ rows, columns, wraps }: Pick<TableProps<Row>, "rows" | "columns" | "wraps">): ReactElement {
   const body = useRef<HTMLTableSectionElement>(null);
-  const [from, to] = useRowsInSight(body, rows.length);
+  const [firstInSight, to] = useRowsInSight(body, rows.length);
+  // No spacer can stand in for rows of unknown height, so a table that wraps grows while the user scrolls.
+  const from = wraps ? 0 : firstInSight;
   return (
-    <tbody ref={body}>
+    <tbody ref={body} className={wraps ? "wraps" : undefined}>
       <tr aria-hidden style={{ height: from * rowPx }} />
       {rows.slice(from, to).map((row, i) => (
         <tr key={from + i} aria-rowindex={from + i + 2} style={{ height: rowPx }}>
@@ -61,7 +65,7 @@ function Body<Row>({ rows, columns }: Pick<TableProps<Row>, "rows" | "columns">)
           ))}
         </tr>
       ))}
-      <tr aria-hidden style={{ height: (rows.length - to) * rowPx }} />
+      <tr aria-hidden style={{ height: wraps ? 0 : (rows.length - to) * rowPx }} />
     </tbody>
   );
 }
@@ -73,6 +77,7 @@ export function Table<Row>({
   stateOf,
   keepsOrder,
   isBare,
+  wraps,
   empty,
 }: TableProps<Row>): ReactElement {
   const [query, setQuery] = useParameter(noun);
@@ -144,7 +149,7 @@ export function Table<Row>({
               ))}
             </tr>
           </thead>
-          <Body rows={shown} columns={columns} />
+          <Body rows={shown} columns={columns} wraps={wraps} />
         </table>
       </div>
       {shown.length === 0 && <Empty title={`No ${noun} match`} />}
