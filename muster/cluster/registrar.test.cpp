@@ -28,6 +28,27 @@ TEST(registrar, commits_changes_as_one_batch) {
   EXPECT_TRUE(cluster.all_see_actor_count("one", 0));
 }
 
+TEST(registrar, applies_all_changes_of_a_large_commit_in_order) {
+  for (const std::size_t change_count : {1025U, 2048U, 2049U}) {
+    SCOPED_TRACE(change_count);
+    test_cluster cluster;
+    cluster.start_all(2);
+    cluster.run(seconds{1});
+    registrar registrar{cluster.at("A").handle};
+    // The last piece removes what the first piece adds.
+    ASSERT_TRUE(registrar.add(text("brief"), entry_at("/user/a")));
+    const std::size_t kept_count = change_count - 2;
+    for (std::size_t i = 0; i < kept_count; ++i) {
+      ASSERT_TRUE(registrar.add(text("kept"), entry_at("/user/" + std::to_string(i))));
+    }
+    registrar.remove(text("brief"), entry_at("/user/a"));
+    registrar.commit();
+    cluster.run(seconds{1});
+    EXPECT_TRUE(cluster.all_see_actor_count("kept", kept_count));
+    EXPECT_TRUE(cluster.all_see_actor_count("brief", 0));
+  }
+}
+
 TEST(registrar, checks_per_node_bounds_immediately) {
   test_cluster cluster;
   cluster.settings.gossip.registrations_per_origin_max = 2;

@@ -115,11 +115,6 @@ void transfer::start(duration timeout) {
   if (curl_multi_add_handle(multi_, easy_) != CURLM_OK) throw std::bad_alloc{};
 }
 
-std::string transfer::header(const char* name) const {
-  curl_header* found = nullptr;
-  return curl_easy_header(easy_, name, 0, CURLH_HEADER | CURLH_TRAILER, -1, &found) == CURLHE_OK ? found->value : "";
-}
-
 std::string transfer::describe(CURLcode failure) const {
   switch (failure) {
     case CURLE_COULDNT_CONNECT: {

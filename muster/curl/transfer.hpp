@@ -55,8 +55,6 @@ class transfer {
   /// Adds the request to the multi handle, which then runs it.
   void start(duration timeout);
 
-  /// The first value of a header or a trailer of the response, or "".
-  [[nodiscard]] std::string header(const char* name) const;
   /// Says why the request has failed. The text contains nothing of the request, and is the same for the same fault.
   [[nodiscard]] std::string describe(CURLcode failure) const;
 

@@ -53,7 +53,6 @@ class snapshot_receiver {
   void drop(const node_id& node) { transfers_.erase(node); }
   /// Cancels the transfers from this member.
   void drop_from(const origin_id& source);
-  [[nodiscard]] std::size_t size() const noexcept { return transfers_.size(); }
 
   /// Returns new requests for stalled transfers. Transfers that are out of retries are moved to `failed`.
   [[nodiscard]] std::vector<request> retry_stalled(instant now, std::vector<failed_transfer>& failed);

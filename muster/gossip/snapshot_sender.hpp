@@ -34,7 +34,6 @@ class snapshot_sender {
   void drop(const node_id& node);
   /// Drops the snapshots ("frozen" copies of registrations) that have been unused for `options::frozen_timeout`.
   void expire(instant now);
-  [[nodiscard]] std::size_t size() const noexcept { return snapshots_.size(); }
 
  private:
   struct stored_snapshot {

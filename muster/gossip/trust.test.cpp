@@ -183,5 +183,51 @@ TEST_F(trust, repeated_false_claims_that_an_origin_has_a_newer_version_cause_at_
   EXPECT_EQ(net_.gossip("B").status_of(node_id{"A"})->version, version{1});
 }
 
+TEST_F(trust, a_node_needs_a_new_incarnation_if_a_later_one_of_its_name_is_up) {
+  auto& own = net_.start("A", 5);
+  for (const std::uint64_t number : {4U, 5U, 6U}) {
+    own.gossip->handle_member_up(make_origin("A", number), net_.now());
+    net_.pump(own);
+    ASSERT_EQ(own.forgotten_self.has_value(), number == 6);
+  }
+  EXPECT_EQ(own.forgotten_self->reason, forgotten_reason::superseded);
+  EXPECT_EQ(own.forgotten_self->above, incarnation{6});
+  EXPECT_EQ(own.messages_sent, 0U);
+}
+
+TEST_F(trust, a_node_that_is_removed_needs_a_new_incarnation_and_keeps_its_registrations) {
+  auto& own = net_.start("A", 5);
+  net_.add("A", "kept");
+  for (const std::uint64_t number : {4U, 5U}) {
+    own.gossip->forget(make_origin("A", number), net_.now());
+    net_.pump(own);
+    ASSERT_EQ(own.forgotten_self.has_value(), number == 5);
+  }
+  EXPECT_EQ(own.forgotten_self->reason, forgotten_reason::forgotten);
+  EXPECT_EQ(own.forgotten_self->above, incarnation{5});
+  EXPECT_TRUE(net_.has_key("A", "kept"));
+}
+
+TEST_F(trust, events_about_a_thousand_other_nodes_do_not_end_the_quiet_minute_of_a_node) {
+  auto& own = net_.start("A");
+  const auto events_of_visit = [&](const origin_id& visitor, instant when) {
+    own.gossip->handle_member_up(visitor, when);
+    own.gossip->forget(visitor, when);
+    return own.gossip->poll_ready().events.size();
+  };
+  for (std::size_t i = 1; i <= 1030; ++i)
+    ASSERT_EQ(events_of_visit(make_origin(network::name_of(i), 1), net_.now()), 1U);
+  EXPECT_EQ(events_of_visit(make_origin("B", 2), net_.now() + seconds{59}), 0U);
+  EXPECT_EQ(events_of_visit(make_origin("B", 3), net_.now() + seconds{60}), 1U);
+}
+
+TEST_F(trust, a_message_with_an_oversized_text_is_not_decoded) {
+  for (const std::size_t size : {wire_text_bytes_max, wire_text_bytes_max + 1}) {
+    const origin_id origin = make_origin(std::string(size, 'n'), 1);
+    const bytes content = encode(digest{node_hash{0}, node_hash{~std::uint64_t{0}}, {{origin, version{1}, false}}});
+    EXPECT_EQ(decode(content).has_value(), size == wire_text_bytes_max);
+  }
+}
+
 }  // namespace
 }  // namespace muster::gossip::testing

@@ -375,5 +375,26 @@ TEST(options, that_make_no_sense_are_refused_in_one_sentence) {
             "seeds has 65 addresses; up to 64 are allowed");
 }
 
+TEST(options, just_beyond_a_limit_are_refused_by_name) {
+  options good;
+  good.name = good.address = good.cluster = "a";
+  good.incarnation = incarnation{1};
+  good.meta.resize(meta_bytes_max);
+  good.invited_by.assign(address_bytes_max, 'x');
+  good.removed_horizon = std::chrono::seconds{1};
+  good.join_retry_max = good.join_retry_min;
+  EXPECT_TRUE(validate(good));
+  const auto refuses = [&](std::string_view option, auto change) {
+    options bad = good;
+    change(bad);
+    const auto outcome = validate(bad);
+    return !outcome && outcome.error().message.starts_with(option);
+  };
+  EXPECT_TRUE(refuses("meta", [](options& changed) { changed.meta.push_back(0); }));
+  EXPECT_TRUE(refuses("invited_by", [](options& changed) { changed.invited_by += 'x'; }));
+  EXPECT_TRUE(refuses("removed_horizon", [](options& changed) { --changed.removed_horizon; }));
+  EXPECT_TRUE(refuses("join_retry_max", [](options& changed) { --changed.join_retry_max; }));
+}
+
 }  // namespace
 }  // namespace muster::membership

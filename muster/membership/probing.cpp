@@ -6,10 +6,6 @@
 namespace muster::membership {
 
 void participant::protocol::probe_next() {
-  if (table_.size() <= 1) {
-    next_probe_ = instant_never;
-    return;
-  }
   next_probe_ = now_ + options_.probe_interval;
   // Random probing can leave a member unprobed for seconds. So every second probe goes to our successor on a ring of
   // all members. Each member is then probed regularly by its predecessor, which limits the time to detect a failure.

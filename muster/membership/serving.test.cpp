@@ -247,6 +247,30 @@ TEST(serving, never_happens_on_both_sides_even_if_one_gains_members_that_the_oth
   EXPECT_FALSE(net.run_until([&] { return net.at("n02").serves; }, seconds{30}));
 }
 
+TEST(serving, resumes_only_in_a_new_incarnation_if_removed_members_may_have_taken_over) {
+  majority_cluster net{3};
+  net.split({"x0", "x1"});
+  for (const auto* name : {"x0", "x1"}) net.start(majority_options(name, {"x0", "n02"}));
+  net.run(minutes{2});
+  // As above, x0 and x1 give the restarted n02 a majority. But n00 and n01 never saw them, and take over its work.
+  net.start(majority_options("n02"));
+  net.run(seconds{1});
+  net.heal();
+  net.split({"n00", "n01"});
+  ASSERT_TRUE(net.run_until([&] { return net.has_silenced("n00", "n02"); }, seconds{20}));
+  const auto& outvoted = net.at("n02");
+  const incarnation silenced = outvoted.last_incarnation;
+  ASSERT_TRUE(net.run_until([&] { return outvoted.serves || !net.state("n02", "n00"); }, seconds{90}));
+  EXPECT_EQ(outvoted.last_incarnation, silenced) << "until the removal, the split may still heal";
+  ASSERT_TRUE(net.run_until([&] { return outvoted.serves || outvoted.rejoins != 0; }, seconds{30}));
+  EXPECT_GT(outvoted.last_incarnation, silenced);
+  net.run(seconds{30});
+  EXPECT_EQ(outvoted.rejoins, 1U);
+  EXPECT_FALSE(outvoted.must_leave);
+  EXPECT_TRUE(outvoted.serves);
+  EXPECT_TRUE(net.agree({"n02", "x0", "x1"}));
+}
+
 TEST(serving, continues_without_a_gap_while_members_join_and_a_dead_host_is_removed) {
   majority_cluster net{3};
   const auto has_gap = [&] { return !net.at("n01").serves || !net.at("n02").serves; };

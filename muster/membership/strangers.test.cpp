@@ -213,5 +213,175 @@ TEST(refutation, is_replaced_by_a_rejoin_if_the_counter_is_at_its_maximum) {
   EXPECT_EQ(net.at("a").rejoins, 1U);
 }
 
+TEST_F(strangers, of_another_cluster_cannot_make_a_member_rejoin) {
+  removed_notice notice;
+  notice.sender = stranger_introduction("bank");
+  notice.side_size = 100;
+  notice.side_lowest = "at-stranger";
+  notice.successor = incarnation{incarnation_of("a").value() + 1};
+  notice.successor_name = "a";
+  notice.successor_address = "at-a";
+  net.inject("a", from_stranger(notice, incarnation_of("a")));
+  EXPECT_EQ(net.at("a").rejoins, 0U);
+  EXPECT_EQ(counters_of_a().other_cluster, 1U);
+}
+
+/// Delivers messages from `b` to `a`.
+class a_peers_message : public strangers {
+ protected:
+  /// Returns what `a` sends at once. It is valid until the next call.
+  std::vector<message> deliver(body content, std::vector<claim> news = {}) {
+    sent_.clear();
+    net.on_send = [this](const auto&, const outgoing& item) { sent_.push_back(item.content); };
+    net.inject("a", encode({.from = {.name = "b", .incarnation = incarnation_of("b"), .to = incarnation_of("a")},
+                            .body = std::move(content),
+                            .news = std::move(news)}));
+    std::vector<message> out;
+    out.reserve(sent_.size());
+    for (const bytes& item : sent_) out.push_back(decode(item).value());
+    return out;
+  }
+  claim about(const std::string& name, claim_state state, std::uint32_t counter = 0) {
+    return {.state = state, .name = net.at(name).name, .incarnation = incarnation_of(name), .counter = counter};
+  }
+  void restart_with_keep_majority() {
+    for (const char* name : {"a", "b", "c"}) net.crash(name);
+    for (const char* name : {"a", "b", "c"}) {
+      options settings = network::defaults(name, {"a"});
+      settings.keep_majority = true;
+      net.start(settings);
+    }
+    net.run(seconds{30});
+  }
+
+ private:
+  std::vector<bytes> sent_;
+};
+
+TEST_F(a_peers_message, with_the_table_of_another_cluster_is_not_merged) {
+  records part{.sequence = 1, .sender = stranger_introduction("bank"), .table = {about("c", claim_state::left)}};
+  part.sender.address = "at-b";
+  deliver(part);
+  EXPECT_TRUE(net.agree());
+  EXPECT_EQ(counters_of_a().other_cluster, 1U);
+  part.sender.cluster = "shop";
+  deliver(part);
+  EXPECT_FALSE(net.state("a", "c"));
+}
+
+TEST_F(a_peers_message, gets_no_notice_of_removal_if_it_names_another_cluster) {
+  deliver(gossip{}, {about("b", claim_state::removed)});
+  EXPECT_TRUE(deliver(hello{hello_purpose::join, 1, stranger_introduction("bank"), 0}).empty());
+  EXPECT_EQ(counters_of_a().other_cluster, 1U);
+  const auto answers = deliver(hello{hello_purpose::join, 2, stranger_introduction(), 0});
+  ASSERT_EQ(answers.size(), 1U);
+  EXPECT_TRUE(std::holds_alternative<removed_notice>(answers[0].body));
+}
+
+TEST_F(a_peers_message, that_asks_the_receiver_to_probe_itself_is_acknowledged_directly) {
+  const auto answers = deliver(ping_request{42, "a", incarnation_of("a")});
+  ASSERT_EQ(answers.size(), 1U);
+  EXPECT_EQ(answers[0].body, body{ack{42}});
+  EXPECT_EQ(answers[0].from.to, incarnation_of("b"));
+}
+
+TEST_F(a_peers_message, with_a_higher_counter_for_the_receiver_makes_it_adopt_that_counter) {
+  deliver(gossip{}, {about("a", claim_state::alive, 7)});
+  const auto answers = deliver(ping{1}, {about("a", claim_state::suspect, 3)});
+  EXPECT_EQ(answers.at(0).news.at(0).counter, 7U);
+  EXPECT_EQ(counters_of_a().refutations, 0U);
+}
+
+TEST_F(a_peers_message, about_a_later_incarnation_at_the_receivers_address_makes_it_rejoin_above_that_one) {
+  const incarnation later{incarnation_of("a").value() * 2};
+  deliver(gossip{}, {{.state = claim_state::alive, .name = "former", .incarnation = later, .address = "at-a"}});
+  EXPECT_EQ(net.at("a").rejoins, 1U);
+  EXPECT_GT(incarnation_of("a"), later);
+  EXPECT_TRUE(net.run_until([&] { return net.agree(); }, seconds{30}));
+}
+
+TEST_F(a_peers_message, gets_no_vote_if_the_corrections_of_its_claims_do_not_fit) {
+  restart_with_keep_majority();
+  deliver(gossip{}, {about("c", claim_state::alive, 7)});
+  const claim outdated = about("c", claim_state::unreachable);
+  EXPECT_EQ(deliver(ping{1}, {outdated}).at(0).body, body{ack{1}});
+  const std::size_t too_many = options{}.message_bytes_max / encoded_bytes(outdated) + 1;
+  EXPECT_EQ(deliver(ping{2}, std::vector<claim>(too_many, outdated)).at(0).body, body{gossip{}});
+}
+
+TEST_F(a_peers_message, with_a_higher_counter_for_a_silenced_member_revokes_the_takeover) {
+  restart_with_keep_majority();
+  net.pause("c");
+  ASSERT_TRUE(net.run_until([&] { return !net.at("a").silenced.empty(); }, seconds{30}));
+  deliver(gossip{}, {about("c", claim_state::unreachable, 7)});
+  EXPECT_TRUE(net.at("a").silenced.empty());
+  EXPECT_EQ(net.state("a", "c"), member_state::unreachable);
+}
+
+TEST_F(a_peers_message, that_removes_a_member_displaces_a_former_address_from_a_full_list) {
+  options settings = network::defaults("a", {"b"});
+  settings.former_addresses_max = 1;
+  net.start(settings);
+  net.start("d", {"b"});
+  net.run(seconds{10});
+  ASSERT_TRUE(net.agree());
+  net.pause("c");
+  net.pause("d");
+  deliver(gossip{}, {about("c", claim_state::removed), about("d", claim_state::removed)});
+  net.run(seconds{5});
+  std::set<std::string> called;
+  net.on_send = [&](const auto& from, const outgoing& item) {
+    if (from.name == "a") called.insert(item.destination());
+  };
+  net.run(minutes{1});
+  EXPECT_EQ(called, (std::set<std::string>{"at-b", "at-d"}));
+}
+
+TEST_F(strangers, that_refuse_a_join_for_its_version_are_reported_with_both_ranges) {
+  std::uint64_t sequence = 0;
+  net.on_send = [&](const auto& from, const outgoing& item) {
+    if (from.name == "d") sequence = std::get<hello>(decode(item.content)->body).sequence;
+  };
+  net.start("d", {"stranger"});
+  ASSERT_TRUE(net.run_until([&] { return sequence != 0; }, seconds{5}));
+  refused answer{sequence, refusal::no_common_version, stranger_introduction()};
+  answer.sender.versions = {.min = 2, .max = 3};
+  net.inject("d", from_stranger(answer, incarnation_of("d")));
+  ASSERT_EQ(net.at("d").refusals.size(), 1U);
+  EXPECT_EQ(
+      net.at("d").refusals[0].message,
+      "the process at at-stranger speaks the membership versions 2 to 3, and this one 1 to 1: upgrade the older one");
+}
+
+TEST_F(strangers, with_oversized_metadata_are_not_admitted) {
+  for (const std::size_t size : {meta_bytes_max + 1, meta_bytes_max}) {
+    const bytes meta(size, 1);
+    introduction sender = stranger_introduction();
+    sender.meta = meta;
+    net.inject("a", from_stranger(hello{hello_purpose::introduce, 1, sender, 0}));
+    EXPECT_EQ(net.at("a").participant->find("stranger") != nullptr, size == meta_bytes_max);
+  }
+}
+
+TEST_F(strangers, a_digest_is_malformed_unless_its_bucket_count_is_a_small_power_of_two) {
+  for (const std::size_t count : {std::size_t{3}, buckets_max, 2 * buckets_max}) {
+    const bytes content = from_stranger(digest{1, stranger_introduction(), std::vector<std::uint64_t>(count)});
+    EXPECT_EQ(decode(content).has_value(), count == buckets_max) << count;
+  }
+}
+
+TEST_F(a_peers_message, is_malformed_if_a_claim_has_unknown_flags_or_a_counter_beyond_32_bits) {
+  const claim last = about("c", claim_state::alive, 0xffffffffU);
+  bytes content = encode({.from = {"b", incarnation_of("b"), incarnation_of("a")}, .body = gossip{}, .news = {last}});
+  ASSERT_TRUE(decode(content));
+  for (const std::uint8_t flags : bytes{0x05, 0x10}) {
+    bytes changed = content;
+    changed.at(changed.size() - encoded_bytes(last)) = flags;
+    EXPECT_FALSE(decode(changed));
+  }
+  ++content.back();
+  EXPECT_FALSE(decode(content));
+}
+
 }  // namespace
 }  // namespace muster::membership::testing

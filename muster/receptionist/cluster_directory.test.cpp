@@ -581,5 +581,37 @@ TEST(a_registration_over_a_cluster_wide_limit, is_withdrawn_with_an_error_in_the
       << "there is room again";
 }
 
+// --- attaching and detaching ---
+
+TEST(a_receptionist_that_starts_late, keeps_its_node_unready_until_it_lists_the_actors_of_the_others) {
+  receptionists nodes;
+  nodes.start_all(1);
+  nodes.add("A", "one");
+  nodes.cluster.start("B", {"A"});
+  const auto is_ready = [&] { return nodes.cluster.at("B").handle->why_not_ready().empty(); };
+  ASSERT_TRUE(nodes.cluster.run_until(is_ready, seconds{20}));
+  nodes.start_receptionist("B");
+  EXPECT_FALSE(is_ready());
+  ASSERT_TRUE(nodes.cluster.run_until(is_ready, seconds{1}));
+  EXPECT_EQ(nodes.refs("B"), paths{"A/user/one"});
+}
+
+TEST(a_cluster_directory, reports_nothing_after_detach_although_its_node_has_news_under_way) {
+  receptionists nodes;
+  nodes.start_all(1);
+  nodes.add("A", "one");
+  nodes.cluster.start("B", {"A"});
+  nodes.cluster.run(seconds{5});
+  for (const bool detaches_at_once : {false, true}) {
+    const auto has_reported = std::make_shared<bool>(false);
+    cluster_directory observed{nodes.cluster.at("B").handle};
+    observed.attach([has_reported](const directory_update&) { *has_reported = true; });
+    if (!detaches_at_once) nodes.cluster.run(seconds{1});
+    observed.detach();
+    nodes.cluster.run(seconds{1});
+    EXPECT_EQ(*has_reported, !detaches_at_once);
+  }
+}
+
 }  // namespace
 }  // namespace muster::receptionist::testing

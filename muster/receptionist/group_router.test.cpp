@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -164,6 +165,99 @@ TEST_F(routing, without_an_actor_gives_a_dead_letter_or_an_error) {
   EXPECT_EQ(sent.error().message, "no reachable actor is registered under 'api-service'");
   EXPECT_FALSE(router.pick(api_message{1}));
   EXPECT_FALSE(router.pick_least_in_flight().first);
+}
+
+TEST_F(routing, by_try_tell_does_not_overtake_a_message_that_waited_for_the_first_actor) {
+  directory_->report({.view = cluster::view_state::gathering});
+  env_.run();
+  const group_router<api_message> router{receptionist_, api_key};
+  router.tell(api_message{1});
+  add_worker();
+  EXPECT_TRUE(router.try_tell(api_message{2}));
+  env_.run();
+  const auto received = workers_[0]->take();
+  ASSERT_EQ(received.size(), 2U);
+  EXPECT_EQ(received[0].number, 1);
+  EXPECT_EQ(received[1].number, 2);
+}
+
+TEST_F(routing, of_an_early_broadcast_gives_a_dead_letter_if_the_complete_listing_is_empty) {
+  directory_->report({.view = cluster::view_state::gathering});
+  env_.run();
+  const group_router<api_message> router{receptionist_, api_key};
+  EXPECT_EQ(router.broadcast(api_message{1}), 0U);
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 0U);
+  directory_->report({.view = cluster::view_state::complete});
+  env_.advance(std::chrono::seconds{1});
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
+}
+
+struct unroutable_request {
+  using reply = int;
+  bool throws_standard{false};
+};
+
+TEST_F(routing, of_a_waiting_ask_reports_an_exception_of_the_strategy_to_the_asker) {
+  const service_key<unroutable_request> key{"unroutable"};
+  const auto strategy = [](auto, const unroutable_request& request) -> std::size_t {
+    if (request.throws_standard) throw std::runtime_error{"no customer"};
+    throw 1;
+  };
+  const group_router<unroutable_request> router{receptionist_, key, strategy};
+  std::set<std::string> errors;
+  for (const bool is_standard : {false, true}) {
+    router.ask(unroutable_request{is_standard}, std::chrono::seconds{5},
+               [&](const result<int>& answer) { errors.insert(answer ? "" : answer.error().message); });
+  }
+  const probe<unroutable_request> worker{env_.system};
+  receptionist_.tell(register_{key, worker.ref()});
+  env_.advance(std::chrono::seconds{10});
+  EXPECT_EQ(errors,
+            (std::set<std::string>{"the request could not be routed", "the request could not be routed: no customer"}));
+}
+
+TEST_F(routing, omits_an_actor_whose_registration_is_refused_after_a_rejoin) {
+  add_worker();
+  for (const bool is_refused : {false, true}) {
+    directory_->refuses_add = is_refused;
+    directory_->report({.closed = directory_update::closing{"split", /*is_failure=*/true}});
+    directory_->report({.reopened = true});
+    env_.run();
+    EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), is_refused ? paths{} : paths{"/user/w0"});
+  }
+}
+
+TEST_F(routing, after_a_rejoin_omits_an_actor_that_deregistered_just_before_the_node_had_to_leave) {
+  for (int i = 0; i < 2; ++i) add_worker();
+  receptionist_.tell(deregister{api_key, workers_[0]->ref()});
+  directory_->report({.closed = directory_update::closing{"split", /*is_failure=*/true}});
+  env_.run();
+  directory_->report({.reopened = true});
+  env_.run();
+  EXPECT_EQ(paths_of(receptionist_.lookup(api_key).refs), paths{"/user/w1"});
+}
+
+using a_waiting_find = routing;
+
+TEST_F(a_waiting_find, over_the_limit_is_answered_at_once_unless_earlier_askers_have_stopped) {
+  directory_->report({.view = cluster::view_state::gathering});
+  const probe<listing<api_message>> earlier{env_.system};
+  probe<listing<api_message>> later{env_.system};
+  for (int i = 0; i < 10'000; ++i) {
+    receptionist_.tell(find{api_key, earlier.ref()}.when_complete());
+    env_.run();
+  }
+  receptionist_.tell(find{api_key, later.ref()}.when_complete());
+  env_.run();
+  EXPECT_EQ(later.take().size(), 1U);
+  env_.system.stop(earlier.ref());
+  env_.run();
+  receptionist_.tell(find{api_key, later.ref()}.when_complete());
+  env_.run();
+  EXPECT_TRUE(later.take().empty());
+  directory_->report({.view = cluster::view_state::complete});
+  env_.run();
+  EXPECT_EQ(later.take().size(), 1U);
 }
 
 }  // namespace

@@ -3,10 +3,14 @@
 
 #include <algorithm>
 #include <ctime>
+#include <functional>
 #include <memory>
+#include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "muster/receptionist/early_messages.hpp"
 #include "muster/receptionist/test_receptionist.hpp"
 
 namespace muster::receptionist::testing {
@@ -357,6 +361,60 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
     }
   }
   RC_ASSERT(subscribed <= 2U);
+}
+
+TEST_F(other_nodes, cause_a_listing_if_an_actor_is_replaced_by_one_that_differs_only_in_its_node) {
+  // With two types under the key, the receptionist compares the rows to see whether the typed listing has changed.
+  cluster_->report("api-service", "n4", "/user/y", /*vanished=*/false, other_message::message_name);
+  cluster_->report("api-service", "n2", "/user/x");
+  receptionist_.tell(subscribe{api_key, subscriber_.ref()});
+  env_.run();
+  (void)subscriber_.take();
+  cluster_->report("api-service", "n2", "/user/x", /*vanished=*/true);
+  cluster_->report("api-service", "n3", "/user/x");
+  env_.run();
+  EXPECT_EQ(paths_of(current_listing().refs), paths{"n3/user/x"});
+  const auto listings = subscriber_.take();
+  ASSERT_EQ(listings.size(), 1U);
+  EXPECT_EQ(paths_of(std::get<listing<api_message>>(listings[0]).refs), paths{"n3/user/x"});
+}
+
+TEST(a_directory, that_throws_a_non_standard_exception_is_logged_and_loses_no_registration) {
+  struct throwing_directory final : directory {
+    [[nodiscard]] gossip::node_id self() const override { return gossip::node_id{"test"}; }
+    [[nodiscard]] bool is_shared() const noexcept override { return true; }
+    void attach(std::function<void(directory_update)>) override {}
+    void detach() override {}
+    [[nodiscard]] result<void> add(const gossip::shared_text&, const gossip::entry&) override { return {}; }
+    void remove(const gossip::shared_text&, const gossip::entry&) override {}
+    void commit() override { throw 1; }
+  };
+  test_system env;
+  const handle started = start(env.system, std::make_shared<throwing_directory>());
+  const probe<api_message> api{env.system, {.name = "api"}};
+  started.tell(register_{api_key, api.ref()});
+  env.run();
+  EXPECT_EQ(env.log.values("receptionist_failed", "cause"), paths{"an exception that is not a std::exception"});
+  EXPECT_EQ(paths_of(started.lookup(api_key).refs), paths{"/user/api"});
+}
+
+TEST_F(other_nodes, get_an_early_message_after_the_codec_of_a_broadcast_has_thrown_to_its_sender) {
+  struct gathering_target final : early_messages::target {
+    explicit gathering_target(any_ref only)
+        : target{any_key{"early"}, actor_kernel::type_of<api_message>}, receiver{std::move(only)} {}
+    [[nodiscard]] bool is_gathering() const override { return true; }
+    [[nodiscard]] std::vector<any_ref> receivers() const override { return {receiver}; }
+    void publish_unrouted() const override { ADD_FAILURE() << "no message is a dead letter"; }
+    any_ref receiver;
+  };
+  early_messages& early = receptionist_.early();
+  const auto fail_to_encode = [](const any_ref&) -> bool { throw std::runtime_error{"bad message"}; };
+  EXPECT_THROW(early.send_to_all(std::make_unique<gathering_target>(api_.ref()), fail_to_encode), std::runtime_error);
+  early.keep_for_one(
+      std::make_unique<gathering_target>(api_.ref()), [to = api_.ref()] { to.tell(api_message{}); },
+      early_messages::if_none::waits);
+  env_.advance(early_messages::wait_max);
+  EXPECT_EQ(api_.messages().size(), 1U);
 }
 
 }  // namespace

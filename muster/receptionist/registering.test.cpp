@@ -254,6 +254,7 @@ TEST_F(registering, that_is_refused_without_a_reply_to_is_a_dead_letter_and_coun
   ASSERT_EQ(dead_letter_probe.messages().size(), 1U);
   EXPECT_EQ(dead_letter_probe.messages()[0].reason, dead_letter_reason::unhandled);
   EXPECT_EQ(dead_letter_probe.messages()[0].to, receptionist_.ref());
+  EXPECT_EQ(env_.log.values("registration_refused", "reason"), paths{"null_ref"});
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
@@ -464,6 +465,12 @@ TEST(starting_a_receptionist, keeps_nothing_of_a_system_that_has_ended) {
     EXPECT_EQ(subscriber.messages().size(), 1U);
   }
   EXPECT_TRUE(weak_kernel.expired());
+}
+
+TEST_F(registering, is_not_counted_as_a_listing_but_the_answer_to_a_find_is) {
+  receptionist_.tell(register_{api_key, api_.ref()});
+  EXPECT_EQ(find_paths(), paths{"/user/api"});
+  EXPECT_EQ(receptionist_.counters().listings_told, 1U);
 }
 
 }  // namespace

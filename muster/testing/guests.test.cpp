@@ -1,3 +1,6 @@
+#include <future>
+#include <stdexcept>
+
 #include "muster/cluster/guests/wire.hpp"
 #include "muster/testing/callers.test.hpp"
 
@@ -211,6 +214,84 @@ TEST_F(a_guest, that_uses_ever_new_keys_follows_an_old_one_again) {
   nodes_->advance(10s);
   EXPECT_FALSE(guest.receptionist().lookup(printer_key).is_complete());
   EXPECT_EQ(find_printers(guest).value().refs.size(), 3U);
+}
+
+TEST_F(a_guest, that_leaves_delivers_its_queued_tells_and_runs_each_callback_once) {
+  options_.nodes.seeds = {"a"};
+  for (const std::size_t leave_count : {1U, 2U}) {
+    SCOPED_TRACE(leave_count);
+    const auto guest = add_guest("guest" + std::to_string(leave_count));
+    const entities<page> trays{guest.system(), guest.cluster(), "trays"};
+    std::vector<int> numbers(100);
+    std::iota(numbers.begin(), numbers.end(), 1);
+    printed_.clear();
+    for (const int number : numbers) {
+      printer_on(guest, "b").tell({number});
+      trays.tell(tray_key_on("c"), {number});
+    }
+    const auto calls = std::make_shared<std::vector<int>>(leave_count);
+    for (std::size_t i = 0; i < leave_count; ++i) guest.cluster()->leave([calls, i] { ++calls->at(i); });
+    ASSERT_EQ(printed_count(), 0U);
+    EXPECT_EQ(*calls, std::vector<int>(leave_count, 0));
+    nodes_->advance(1s);
+    EXPECT_EQ(printed_["b"], numbers);
+    EXPECT_EQ(printed_["c"], numbers);
+    EXPECT_EQ(*calls, std::vector<int>(leave_count, 1));
+    EXPECT_TRUE(has_metric("a", "guests 0"));
+    guest.cluster()->leave([calls] { calls->push_back(1); });
+    EXPECT_EQ(calls->size(), leave_count + 1) << "after the end, a callback runs immediately";
+    stop(guest);
+    EXPECT_EQ(*calls, std::vector<int>(leave_count + 1, 1));
+    EXPECT_EQ(guest.system().dead_letters().count(), 0U);
+  }
+}
+
+TEST_F(a_guest, logs_a_leave_callback_that_throws_and_runs_the_next) {
+  const auto guest = add_guest();
+  const auto call_count = std::make_shared<int>(0);
+  guest.cluster()->leave([] { throw std::runtime_error{"torn"}; });
+  guest.cluster()->leave([call_count] { ++*call_count; });
+  nodes_->advance(1s);
+  EXPECT_EQ((*nodes_)["guest"].log.values("function_of_user_failed", "cause"), std::vector<std::string>{"torn"});
+  EXPECT_EQ((*nodes_)["guest"].log.values("actor_failed", "cause"), std::vector<std::string>{});
+  EXPECT_EQ(*call_count, 1);
+}
+
+TEST_F(a_guest, lists_all_registrations_of_a_key_although_they_arrive_in_parts) {
+  const auto guest = add_guest();
+  for (const int count : {16, 17, 40}) {
+    const service_key<page> key{"many" + std::to_string(count)};
+    std::multiset<std::string> offered;
+    for (int i = 0; i < count; ++i) {
+      const auto own = host_of("b").spawn<printer>(fmt::format("p{}-{}", count, i), std::string{}, "b", &printed_);
+      offered.emplace(host_of("b").offer(key, own).address().path);
+    }
+    nodes_->advance(1s);
+    const auto found = nodes_->wait_for(guest.receptionist().find_complete(key));
+    ASSERT_TRUE(found) << count;
+    std::multiset<std::string> listed;
+    for (const auto& ref : found->refs) listed.emplace(ref.address().path);
+    EXPECT_EQ(listed, offered);
+  }
+}
+
+TEST_F(a_guest, lists_each_key_once_although_they_arrive_in_parts) {
+  const auto guest = add_guest();
+  for (const int count : {16, 17, 40}) {
+    const std::string prefix = fmt::format("many{}-", count);
+    std::multimap<std::string, std::size_t> offered;
+    for (int i = 0; i < count; ++i) {
+      const std::string key = prefix + std::to_string(i);
+      host_of("b").offer(service_key<page>{key}, printer_on(host_of("b"), "b"));
+      offered.emplace(key, 1U);
+    }
+    nodes_->advance(1s);
+    auto answer = guest.cluster()->keys(prefix);
+    ASSERT_TRUE(nodes_->run_until([&] { return answer.wait_for(0s) == std::future_status::ready; }, 1s)) << count;
+    std::multimap<std::string, std::size_t> listed;
+    for (const auto& found : answer.get()) listed.emplace(found.key, found.registrations);
+    EXPECT_EQ(listed, offered);
+  }
 }
 
 }  // namespace

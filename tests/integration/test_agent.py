@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import ssl
 import stat
@@ -147,6 +148,14 @@ class OptionsTest(AgentTest):
             self.assertIn(cause, agent.log())
             self.assertNotIn("Try:", agent.log())
         first.consul.register("w")
+
+    def test_a_protection_that_could_not_work_stops_the_start(self):
+        for name, properties, reason in (
+                ("a", {"Muster.Agent.Http.RequireToken": 1, "Muster.Agent.Http.Anonymous": "read"}, "Anonymous=none"),
+                ("b", {"Muster.Agent.Https.Endpoint": f"127.0.0.1:{free_port()}"}, "has no certificate")):
+            server = self.grid.add_server(name, **properties).start(wait=False)
+            self.assertEqual(server.wait_end(), 1)
+            self.assertIn(reason, server.log())
 
 
 class DevTest(AgentTest):
@@ -389,6 +398,15 @@ class TlsTest(GridTest):
         self.addCleanup(second.stop)
         second.muster("app", "add", self.application("b"), token=self.server.token)
         self.agent.wait_health({"b/web-1": "passing"})
+
+    def test_the_https_port_takes_a_renewed_certificate_without_a_reload(self):
+        port = free_port()
+        self.agent.properties["Muster.Agent.Https.Endpoint"] = f"127.0.0.1:{port}"
+        self.agent.reload()
+        renewed = self.folder / "renewed"
+        muster("tls", "certificate", "n", "--ca", self.folder / "ca", "--out", renewed)
+        shutil.copytree(renewed, self.folder / "ca-n", dirs_exist_ok=True)
+        wait_equal(lambda: ssl.get_server_certificate(("127.0.0.1", port)), (renewed / "cert.pem").read_text())
 
     def test_a_second_port_speaks_https(self):
         port = free_port()

@@ -11,6 +11,7 @@ from support.certificates import Authority
 from support.commands import muster, run
 from support.descriptors import XML, script
 from support.grid import PATIENCE_S, wait_until
+from support.ice_client import communicator
 from support.operator_test import OperatorTest
 
 HTTP = "Muster.Registry.Http."
@@ -104,6 +105,25 @@ class AccessTest(OperatorTest):
         wait_until(lambda: status_of("wrong") == 429, "logins are refused unchecked")
         Api(self.master, token).get("/status")
         wait_until(lambda: status_of("se:cret") == 200, "the delay has passed")
+
+    def test_a_verifier_that_fails_admits_no_login_and_the_password_file_is_no_fallback(self):
+        passwords = self.grid.scratch / "passwords"
+        passwords.write_text("ann " + run("openssl", "passwd", "-6", "secret").stdout)
+        adapter = self.enterContext(communicator()).createObjectAdapterWithEndpoints("Empty", "tcp -h 127.0.0.1")
+        adapter.activate()
+        self.start_master(**{"IceGrid.Registry.AdminPermissionsVerifier": f"missing:{adapter.getEndpoints()[0]}",
+                             "IceGrid.Registry.AdminCryptPasswords": passwords})
+        self.master.wait_log("has no effect, because IceGrid.Registry.AdminPermissionsVerifier is set")
+        for _ in range(7):  # So many wrong passwords would be slowed down.
+            self.assertIn("has not answered", Api(self.master, login("ann", "secret")).get("/status", status=503))
+        self.master.wait_log("event=permissions_verifier_failed")
+        Api(self.master, self.token("read")).get("/status")
+
+    def test_a_token_with_a_bad_name_is_not_added_to_the_file(self):
+        before = self.tokens.read_bytes()
+        for name in ("ann admin", "ann\nbo", "x" * 65):
+            self.assertIn("1 to 64 letters", muster("token", name, "--file", self.tokens, status=2))
+        self.assertEqual(self.tokens.read_bytes(), before)
 
     def test_a_page_from_another_origin_or_under_a_rebound_name_gets_nothing(self):
         self.start_master(**{HTTP + "Hosts": "a.example, Grid.example"})

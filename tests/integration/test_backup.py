@@ -10,6 +10,7 @@ from pathlib import Path
 import Ice
 from support import objects
 from support.commands import muster, run
+from support.environment import preloading
 from support.founded_grid import FoundedGridTest
 from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
 from support.nodes import is_alive
@@ -103,6 +104,16 @@ class AgentsTest(FoundedGridTest):
         self.assertFalse(self.saved.exists())
         self.assertIn("may lack changes", self.backup("save", "--stale"))
         self.assertIn("may lack changes", muster("db", "backup", Path(self.slave.data, "registry"), self.folder / "db"))
+
+    def test_a_backup_to_a_name_with_a_trailing_slash_flushes_the_directory_that_holds_it(self):
+        (disk := self.folder / "disk").mkdir()
+        flushes = self.folder / "flushes"
+        variables = {**preloading("libmuster_power_cut.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
+                     "POWER_CUT_DIR": disk, "POWER_CUT_SHADOW": self.folder / "shadow", "POWER_CUT_COUNT": flushes}
+        result = run("env", *(f"{name}={value}" for name, value in variables.items()),
+                     MUSTER, "db", "backup", Path(self.founder.data, "registry"), f"{disk}/new/")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertEqual(int(flushes.read_text()), 1)
 
     def test_a_grid_that_has_lost_all_replicas_returns_with_its_revocations(self):
         self.founder.muster("nodes", "revoke", "stolen")

@@ -102,6 +102,48 @@ class LostTokenTest(unittest.TestCase):
         wait_until(lambda: "revoked" in slave.muster("token", "create", "x", status=1), "b knows why it is refused")
         self.assertIn("revoked", slave.muster("replicas", "promote", "b", "--force", status=1))
 
+    def test_without_tls_root_on_a_slave_gets_no_token_from_the_master(self) -> None:
+        master = self.grid.add_server("a").start()
+        slave = self.grid.add_server("b", master).start()
+        self.assertIn("without --tls this needs a token", slave.muster("token", "create", "x", status=1))
+        self.assertEqual(master.muster("token", "list", "--quiet").split(), ["admin"])
+
+    def test_a_damaged_secret_of_root_admits_nobody(self) -> None:
+        server = self.add("a", "--server").start()
+        server.kill()
+        Path(server.data, "root-token").write_text("short")
+        server.start().wait_log("event=tokens_unreadable")
+        for secret in ("short", ""):
+            self.assertEqual(server.request("POST", "/api/v1/tokens/x", Authorization=f"Bearer {secret}")[0], 401)
+
+    def restore_with_a_removed_token_in(self, file: Path) -> tuple[AgentProcess, str]:
+        """Returns the server and that token."""
+        removed = "t" * 40
+        file.write_text(removed)
+        server: AgentProcess = self.grid.add_server("a", Muster__Registry__FirstTokenFile=file).start()
+        kept = server.muster("token", "create", "operator", "--right", "admin", token=removed).split()[0]
+        server.muster("token", "remove", "admin", token=kept)
+        muster("db", "backup", server.data / "registry", self.folder / "backup")
+        server.kill()
+        shutil.rmtree(server.data / "registry")
+        muster("db", "restore", self.folder / "backup", server.data / "registry")
+        offset = len(server.log())
+        server.start("--force").wait_for(lambda: "event=first_token_" in server.log()[offset:], "has seen to the token")
+        return server, removed
+
+    def test_a_restore_makes_a_new_token_and_keeps_all_older_files(self) -> None:
+        file = self.folder / "first"
+        file.with_suffix(".old").write_text("older")
+        server, removed = self.restore_with_a_removed_token_in(file)
+        self.assertEqual([file.with_suffix(suffix).read_text() for suffix in (".old", ".old-2")], ["older", removed])
+        server.api(removed).get("/tokens", status=401)
+        server.api(file.read_text().strip()).get("/tokens")
+
+    def test_a_restore_does_not_revive_a_removed_token_whose_file_cannot_be_renamed(self) -> None:
+        # This name has no room for a suffix. Unlike a folder without write permission, that stops root too.
+        server, removed = self.restore_with_a_removed_token_in(self.folder / ("x" * 255))
+        server.api(removed).get("/tokens", status=401)
+
     def test_an_agent_with_a_configuration_file_takes_the_rescue_token_in_a_reload(self) -> None:
         master, slave = self.found_grid()
         self.lose(master)

@@ -1,8 +1,10 @@
 """`muster nodes revoke`, certificates without programs, and the events about machines."""
 
+import http.server
 import json
 import shutil
 import ssl
+import threading
 import unittest
 from pathlib import Path
 
@@ -138,6 +140,47 @@ class RevocationTest(TheftTest):
         self.assertEqual(self.founder.api(self.token).post("/nodes/x/revoke")["pending"],
                          [{"kind": "node", "name": "n", "reason": "unconfirmed"}])
         self.assertEqual([one["name"] for one in self.slave.api().get("/revocations")], ["b", "typo", "x"])
+
+    def test_a_revocation_that_cannot_be_stored_holds_and_is_stored_later(self):
+        file = self.founder.data / "registry/revocations"
+        file.unlink(missing_ok=True)
+        file.mkdir()
+        self.assertIn("cannot store it yet", self.revoke("n", status=1))
+        self.assert_refused(self.folder / "ca-n", self.founder)
+        file.rmdir()
+        wait_until(file.is_file, "the revocation is stored")
+        for machine in (self.slave, self.founder):
+            machine.kill()
+        shutil.rmtree(self.founder.data / "node")  # which has a copy
+        self.founder.start("--force")
+        self.assert_refused(self.folder / "ca-n", self.founder)
+
+    def revoke_and_lose_the_first_answer(self, later_token, status):
+        """Revokes `n` through a proxy, which uses `later_token` after the loss."""
+        founder, tokens = self.founder, [self.token]
+
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                code, _, text = founder.request(self.command, self.path, Authorization=f"Bearer {tokens[-1]}")
+                if self.command == "POST" and len(tokens) == 1:
+                    tokens.append(later_token)
+                    return
+                self.send_response_only(code)
+                self.end_headers()
+                self.wfile.write(text.encode())
+            do_POST = do_GET
+        proxy = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Proxy))
+        threading.Thread(target=proxy.serve_forever, args=(0.01,)).start()
+        self.addCleanup(proxy.shutdown)
+        output = self.revoke("n", "--agent", f"127.0.0.1:{proxy.server_port}", status=status)
+        self.assertEqual(len(tokens), 2, output)
+        return output
+
+    def test_the_command_asks_again_if_the_answer_is_lost(self):
+        self.assertIn("  web: web-1\n", self.revoke_and_lose_the_first_answer(self.token, status=0))
+
+    def test_a_refusal_after_a_lost_answer_leaves_the_outcome_open(self):
+        self.assertRegex(self.revoke_and_lose_the_first_answer("removed", status=1), "answer was lost.*not accepted")
 
     def test_a_grid_without_roles_refuses_it(self):
         server = self.enterContext(AgentGrid()).add_server("a").start()

@@ -3,8 +3,10 @@
 import glob
 import os
 import shutil
+import ssl
 import subprocess
 import unittest
+from pathlib import Path
 
 import Ice
 from support.api import Api
@@ -12,6 +14,7 @@ from support.certificates import Authority
 from support.grid import INSTANCE, MUSTER, Grid, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
 from support.objects import TYPE, wait_active_slaves
+from test_glacier2 import Glacier2
 from test_locate import Hello, ping
 
 REFUSALS = (Ice.SecurityException, Ice.ProtocolException, Ice.ConnectionLostException, Ice.ConnectTimeoutException,
@@ -86,6 +89,43 @@ class TlsTest(unittest.TestCase):
             self.assertEqual(client_sessions(), 0)
             with self.assertRaises(IceGrid.PermissionDeniedException):
                 registry.createAdminSessionFromSecureConnection()  # No AdminSSLPermissionsVerifier is set.
+
+    def test_a_verifier_gets_the_certificate_and_only_its_consent_opens_a_session(self):
+        seen = set()
+
+        class Verifier(Glacier2.SSLPermissionsVerifier):
+            def authorize(self, info, current):
+                seen.add((ssl.PEM_cert_to_DER_cert(info.certs[0]), info.remoteHost, info.localPort))
+                verdict = current.ctx["verdict"]
+                if verdict == "raise":
+                    raise Glacier2.PermissionDeniedException("raised")
+                if verdict == "fail":
+                    raise Ice.ObjectNotExistException()
+                return verdict == "allow", "returned"
+        adapter = self.enterContext(communicator()).createObjectAdapterWithEndpoints("Verifier", "tcp -h 127.0.0.1")
+        adapter.activate()
+        self.master.start(**self.authority.issue("Master"),
+                          **{"IceGrid.Registry.AdminSSLPermissionsVerifier": str(adapter.addWithUUID(Verifier()))})
+        with self.client(self.alice, self.master) as client:
+            registry = IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry"))
+            for verdict, reason in (("deny", "returned"), ("raise", "raised"), ("fail", "internal server error")):
+                with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
+                    registry.createAdminSessionFromSecureConnection({"verdict": verdict})
+                self.assertEqual(raised.exception.reason, reason)
+            session = registry.createAdminSessionFromSecureConnection({"verdict": "allow"})
+            self.assertEqual(session.getReplicaName(), "Master")
+        certificate = ssl.PEM_cert_to_DER_cert(Path(self.alice["IceSSL.CertFile"]).read_text())
+        self.assertEqual(seen, {(certificate, "127.0.0.1", self.master.client_port)})
+
+    def test_a_client_without_a_certificate_gets_no_session_from_its_connection(self):
+        self.master.start(**self.authority.issue("Master"), **{
+            "IceSSL.VerifyPeer": "1",
+            "IceGrid.Registry.SSLPermissionsVerifier": f"{INSTANCE}/NullSSLPermissionsVerifier"})
+        with self.client(self.authority.trust(), self.master) as client:
+            registry = IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{INSTANCE}/Registry"))
+            with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
+                registry.createSessionFromSecureConnection()
+        self.assertEqual(raised.exception.reason, "empty user DN")
 
     def test_a_slave_with_tls_follows_a_master_without_tls_only_if_its_default_locator_lists_that_master(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. A slave with TLS follows such a

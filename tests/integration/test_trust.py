@@ -56,6 +56,23 @@ class CertificateTest(unittest.TestCase):
         self.assertIn("never replaced", muster("tls", "authority", self.authority, status=1))
         self.assertEqual({file: file.read_bytes() for file in self.folder.glob("*/*")}, before)
 
+    def test_a_folder_may_have_the_certificate_of_the_same_authority_but_not_of_another(self):
+        muster("tls", "authority", self.machine)
+        before = {file: file.read_bytes() for file in self.machine.iterdir()}
+        self.assertIn("belongs to another authority", self.issue(status=1))
+        self.assertEqual({file: file.read_bytes() for file in self.machine.iterdir()}, before)
+        shutil.copy(self.authority / "ca.pem", self.machine)
+        self.issue()
+        verified = run("openssl", "verify", "-CAfile", self.machine / "ca.pem", self.machine / "cert.pem")
+        self.assertEqual(verified.returncode, 0, verified.stderr)
+
+    def test_an_expired_authority_issues_nothing(self):
+        file = self.authority / "ca.pem"
+        file.write_text(run("openssl", "x509", "-in", file, "-key", self.authority / "ca-key.pem", "-days", "0").stdout)
+        wait_until(lambda: "has expired" in run("openssl", "verify", "-CAfile", file, file).stderr, "it has expired")
+        self.assertIn("has expired", self.issue(status=1))
+        self.assertFalse(self.machine.exists())
+
     def test_bad_input_writes_nothing(self):
         for name in ("a,OU=server", "..", "x" * 65):
             self.assertIn("a machine's name", self.issue(name=name, status=1))

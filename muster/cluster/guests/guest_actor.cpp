@@ -38,7 +38,9 @@ class guest_actor final : public tunnel_actor {
     view_.end();
     listeners_.publish(view_.poll_effects());
     over_->stop();
-    for (const auto& callback : std::exchange(leave_callbacks_, {})) callback();
+    for (const auto& callback : std::exchange(leave_callbacks_, {})) {
+      listeners_.call_user_code("the leave callback", callback);
+    }
   }
 
  private:

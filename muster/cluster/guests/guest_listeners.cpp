@@ -21,7 +21,7 @@ void guest_listeners::handle(const node_input::add_tenant& input) {
 }
 
 void guest_listeners::handle(const node_input::run_callback& input) {
-  call_user_code([&] { input.callback(*this); });
+  call_user_code("reading the registrations", [&] { input.callback(*this); });
 }
 
 void guest_listeners::handle_unhandled(const actor_address& receiver) const {
@@ -40,7 +40,7 @@ void guest_listeners::publish(const guest_view::effects& effects) {
   if (effects.news.empty()) return;
   // An observer may remove itself.
   for (const auto& observer : std::vector{listeners_.observers})
-    call_user_code([&] { observer->handle_news(effects.news); });
+    call_user_code("reading the registrations", [&] { observer->handle_news(effects.news); });
 }
 
 void guest_listeners::hand_over(std::function<void()> on_done) {
@@ -56,14 +56,19 @@ void guest_listeners::notify_tenants(const std::shared_ptr<void>& leave_guard) c
     tenant.tell({members(), /*silenced=*/{}, /*lease=*/nullptr, leave_guard});
 }
 
-void guest_listeners::call_user_code(const std::function<void()>& function) const noexcept {
+void guest_listeners::call_user_code(std::string_view doing, const std::function<void()>& function) const noexcept {
+  std::string cause;
   try {
-    function();
+    return function();
+  } catch (const std::exception& thrown) {
+    cause = thrown.what();
   } catch (...) {
-    state_.kernel.lock()->write(event{severity::error, "function_of_user_failed"}
-                                    .with("node", self().name)
-                                    .with("doing", "reading the registrations"));
+    cause = "an exception that is not a std::exception";
   }
+  state_.kernel.lock()->write(event{severity::error, "function_of_user_failed"}
+                                  .with("node", self().name)
+                                  .with("doing", doing)
+                                  .with("cause", cause));
 }
 
 result<bool> guest_listeners::add(const gossip::shared_text& key, const gossip::entry& /*entry*/) {

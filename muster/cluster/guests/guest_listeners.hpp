@@ -25,11 +25,12 @@ class guest_listeners final : private registrations {
   void publish(const guest_view::effects& effects);
   /// Calls `on_done` on any thread, when the tenants have sent the messages that wait in them.
   void hand_over(std::function<void()> on_done);
+  /// Logs what the function throws.
+  void call_user_code(std::string_view doing, const std::function<void()>& function) const noexcept;
 
  private:
   [[nodiscard]] std::shared_ptr<const member_snapshot> members() const;
   void notify_tenants(const std::shared_ptr<void>& leave_guard) const;
-  void call_user_code(const std::function<void()>& function) const noexcept;
 
   [[nodiscard]] actor_node self() const override { return view_.snapshot().self; }
   [[nodiscard]] result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) override;

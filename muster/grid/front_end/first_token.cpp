@@ -64,14 +64,17 @@ void first_token::attempt() {
   const auto& file = replica_.first_token_file;
   if (name_.empty() && !state->view.state.tokens().empty()) {
     if (!needs_first_token(*state, file)) return;
-    name_ = fmt::format("{}-{}", first_token_name, state->term.number);
     // The token in the file may have been revoked, or belong to another grid.
-    std::error_code ignored;
+    std::error_code failure;
     auto kept_as = file + ".old";
-    for (int number = 2; std::filesystem::exists(kept_as, ignored); ++number) {
+    for (int number = 2; std::filesystem::exists(kept_as, failure); ++number) {
       kept_as = fmt::format("{}.old-{}", file, number);
     }
-    std::filesystem::rename(file, kept_as, ignored);
+    std::filesystem::rename(file, kept_as, failure);
+    if (failure && failure != std::errc::no_such_file_or_directory) {
+      return handle_outcome(fail(errc::io_error, "cannot rename '{}': {}", file, failure.message()));
+    }
+    name_ = fmt::format("{}-{}", first_token_name, state->term.number);
   }
   if (!state->accepts_changes) return attempt_in(first_token_retry_delay);
   const auto token = read_or_create_token(file);

@@ -57,8 +57,6 @@ class cluster {
   };
 
   fault_options faults;
-  /// Like the real transport, drops the answer of another database that has taken a known replica's place.
-  bool ignores_strangers{false};
 
   explicit cluster(std::uint64_t seed = 1) : random_{seed} {}
 
@@ -157,9 +155,6 @@ class cluster {
   /// Drops all messages between `a` and `b`, in both directions.
   void cut(const std::string& a, const std::string& b) { cuts_.insert(std::minmax(a, b)); }
   void heal(const std::string& a, const std::string& b) { cuts_.erase(std::minmax(a, b)); }
-  [[nodiscard]] bool is_cut(const std::string& a, const std::string& b) const {
-    return cuts_.contains(std::minmax(a, b));
-  }
   void heal_all() { cuts_.clear(); }
 
   /// Returns the ticket number to pass to `answer`.
@@ -398,14 +393,6 @@ class cluster {
     }
   }
 
-  [[nodiscard]] static bool is_answer_of_stranger(const node& target, const message& received) {
-    const auto* answer = std::get_if<description>(&received);
-    if (answer == nullptr || !target.replica->has_database()) return false;
-    const auto& other = answer->from;
-    return other.history.database != target.replica->history().database &&
-           std::ranges::count(target.replica->known_replicas(), other.endpoints, &replica_info::endpoints) != 0;
-  }
-
   void receive(const packet& incoming) {
     const auto to = names_by_process_.find(incoming.to);
     if (to == names_by_process_.end()) return;
@@ -413,7 +400,7 @@ class cluster {
     auto encoded = assemblies_[{incoming.from, incoming.to}].add(incoming.frame);
     if (!encoded || !*encoded) return;
     auto decoded = decode(**encoded);
-    if (!decoded || (ignores_strangers && is_answer_of_stranger(target, *decoded))) return;
+    if (!decoded) return;
     deliver(target, [this, &target, from = incoming.from, message = *std::move(decoded)] {
       target.replica->handle_message(from, message, now_);
       // In `options::locators`, a replica's name stands for its address.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <chrono>
+#include "muster/grid/replication/failover/grid_record.hpp"
 #include "muster/grid/replication/test_cluster.hpp"
 
 namespace muster::replication::testing {
@@ -101,6 +102,77 @@ TEST_P(a_handover, that_a_power_cut_interrupts_makes_no_two_masters_and_can_be_r
   settle();
   EXPECT_EQ(masters(), "A");
   EXPECT_TRUE(grid.is("M", phase::active));
+}
+
+/// A replica that has founded a grid, and reaches only its arbiter.
+struct a_sole_holder : ::testing::Test {
+  a_sole_holder() {
+    auto settings = cluster::defaults(name, role::slave);
+    settings.has_arbiter = true;
+    self = replica::make(settings, {}, machine, random, now).value();
+    settle();
+  }
+  void settle() {
+    for (const instant end = now + std::chrono::seconds{30}; now < end; now += std::chrono::milliseconds{50}) {
+      self->handle_tick(now);
+      for (ready effects = self->poll_ready(now); !effects.empty(); effects = self->poll_ready(now)) {
+        if (effects.persist) self->handle_committed({}, now);
+        if (effects.arbiter_call) self->handle_arbiter_answer(answer(*effects.arbiter_call), now);
+      }
+    }
+  }
+  result<arbiter::record> answer(const arbiter::request& call) {
+    if (!call.replacement) return stored;
+    if (call.replacement->version != stored.version || !admits_write()) return fail(errc::conflict, "outbid");
+    put(call.replacement->value);
+    return stored;
+  }
+  void put(const std::string& value) { stored = {std::to_string(++writes), value}; }
+  [[nodiscard]] grid_record record() const { return parse_grid_record(stored.value).value(); }
+  /// Master "a" has taken over, and has died together with its slave "c".
+  void depose() {
+    auto next = record();
+    next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
+    next.slaves = {next.holder, {"c", uuid::random(random)}};
+    next.holder = {"a", uuid::random(random)};
+    put(to_text(next));
+  }
+
+  std::string name{"the-founder-of-the-grid"};
+  prng random{1};
+  instant now{std::chrono::seconds{1}};
+  key_value_machine machine;
+  std::unique_ptr<replica> self;
+  arbiter::record stored;
+  int writes{0};
+  std::function<bool()> admits_write{[] { return true; }};
+};
+
+TEST_F(a_sole_holder, unlists_the_slaves_of_its_predecessor_that_do_not_arrive) {
+  depose();
+  settle();
+  EXPECT_TRUE(self->accepts_changes());
+  EXPECT_EQ(record().term.number, 3U);
+  EXPECT_TRUE(record().slaves.empty());
+}
+
+TEST_F(a_sole_holder, keeps_its_role_and_term_when_the_record_is_deleted_and_writes_it_anew) {
+  const auto before = record();
+  stored = {};
+  settle();
+  ASSERT_TRUE(self->accepts_changes());
+  EXPECT_EQ(record().term, before.term);
+}
+
+TEST_F(a_sole_holder, does_not_count_as_catching_up_while_it_repeats_a_claim) {
+  depose();
+  int attempts = 0;
+  admits_write = [&] {
+    EXPECT_FALSE(self->is_catching_up_after_start());
+    return ++attempts > 1;
+  };
+  settle();
+  EXPECT_EQ(record().holder.name, name);
 }
 
 }  // namespace

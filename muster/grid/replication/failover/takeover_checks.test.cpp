@@ -90,5 +90,12 @@ TEST_F(a_candidate, reads_a_record_with_later_lines_but_no_damaged_one) {
   EXPECT_FALSE(parse_grid_record(written.substr(0, written.find("holder"))));
 }
 
+TEST_F(a_candidate, acts_on_a_handover_only_in_the_term_that_it_has_followed) {
+  is_expired = false;
+  EXPECT_EQ(verdict(mandate::handover), "4 b a");
+  record->term = {4, uuid::random(random)};
+  EXPECT_EQ(verdict(mandate::handover), "waits");
+}
+
 }  // namespace
 }  // namespace muster::replication

@@ -377,5 +377,51 @@ TEST(diverged_tail, has_a_file_name_that_is_safe_whatever_the_replica_is_called)
   EXPECT_EQ(name.find(".."), std::string::npos);
 }
 
+TEST(framing, refuses_at_the_first_frame_a_message_that_cannot_fit) {
+  for (const std::size_t payload_bytes : {1U, 11U}) {
+    const auto added = frame_assembly{/*bytes_max=*/10}.add(to_frames(bytes(12, 1), /*number=*/1, payload_bytes)[0]);
+    ASSERT_FALSE(added);
+    EXPECT_EQ(added.error().code, errc::limit_exceeded);
+  }
+}
+
+TEST(framing, keeps_a_frame_with_another_frame_count_out_of_a_message) {
+  frame_assembly assembly;
+  const auto frames = to_frames(bytes(4, 1), /*number=*/1, /*payload_bytes_max=*/2);
+  EXPECT_FALSE(assembly.add(frames[0]).value());
+  EXPECT_FALSE(assembly.add(to_frames(bytes(6, 2), /*number=*/1, /*payload_bytes_max=*/2)[1]));
+  EXPECT_EQ(assembly.add(frames[1]).value(), bytes(4, 1));
+}
+
+TEST(framing, drops_another_incomplete_message_to_make_room_for_the_arriving_one) {
+  for (const std::uint64_t number : {1U, 3U}) {
+    frame_assembly assembly{/*bytes_max=*/10};
+    const auto waiting = to_frames(bytes(8, 1), /*number=*/2, /*payload_bytes_max=*/6);
+    const auto arriving = to_frames(bytes(8, 2), number, /*payload_bytes_max=*/6);
+    EXPECT_FALSE(assembly.add(waiting[0]).value());
+    EXPECT_FALSE(assembly.add(arriving[0]).value());
+    EXPECT_EQ(assembly.add(arriving[1]).value(), bytes(8, 2));
+    EXPECT_FALSE(assembly.add(waiting[1]).value());
+  }
+}
+
+TEST(message_codec, refuses_more_changes_than_a_message_may_have) {
+  append batch;
+  const shared_bytes change{bytes{1}};
+  for (std::uint64_t i = 1; i <= message_entries_max; ++i) batch.entries.push_back({serial{i}, change});
+  EXPECT_TRUE(decode(encode(batch, /*session_version=*/1)));
+  batch.entries.push_back({serial{message_entries_max + 1}, change});
+  EXPECT_FALSE(decode(encode(batch, /*session_version=*/1)));
+}
+
+TEST(durable_meta, with_an_unknown_role_is_refused) {
+  bytes content = encode(durable_meta{});
+  auto& stored_role = content.at(content.size() - 2);  // only the number of known replicas follows
+  stored_role = 2;
+  EXPECT_TRUE(decode_meta(content).value().last_role);
+  stored_role = 3;
+  EXPECT_FALSE(decode_meta(content));
+}
+
 }  // namespace
 }  // namespace muster::replication

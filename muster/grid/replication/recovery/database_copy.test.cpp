@@ -171,5 +171,181 @@ TEST_F(a_database_copy, searches_three_times_for_a_source_that_it_knows_only_by_
   expect_failure("no replica named 'absent' answers");
 }
 
+TEST_F(a_database_copy, gives_up_on_a_source_that_does_not_answer_its_request) {
+  begin();
+  copy.emplace(*shared, discovery::answer{source, session.from}, now);
+  copy->proceed(now + shared->options.open_timeout - 1ms);
+  EXPECT_FALSE(copy->outcome());
+  copy->proceed(now + shared->options.open_timeout);
+  expect_failure("it does not answer");
+}
+
+TEST_F(a_database_copy, asks_again_only_if_the_source_refuses_because_it_is_not_ready) {
+  begin();
+  copy.emplace(*shared, "source", now);
+  const auto find_source = [this] {
+    copy->handle_description(source, {shared->last_discovery_round, session.from}, now);
+    copy->proceed(copy->next_deadline());
+    return std::get<open>(shared->effects.messages.back().content).attempt;
+  };
+  const auto first = find_source();
+  copy->handle_refused(source, {first, refusal::not_ready, "starting", session.from}, now);
+  copy->proceed(copy->next_deadline());
+  const auto second = find_source();
+  copy->handle_refused(source, {first, refusal::no_common_version, "stale", session.from}, now);
+  copy->handle_refused(peer_id{8}, {second, refusal::no_common_version, "unasked", session.from}, now);
+  EXPECT_FALSE(copy->outcome());
+  copy->handle_refused(source, {second, refusal::no_common_version, "too old", session.from}, now);
+  expect_failure("too old");
+}
+
+TEST_F(a_database_copy, refuses_a_session_in_a_version_that_it_lacks) {
+  session.version = 200;
+  begin();
+  receive_chunks();
+  expect_failure("version");
+  EXPECT_EQ(std::get<closed>(shared->effects.messages.back().content).reason, refusal::no_common_version);
+}
+
+TEST_F(a_database_copy, refuses_a_session_without_a_snapshot) {
+  session.plan = catch_up_plan::log;
+  begin();
+  receive_chunks();
+  expect_failure("offers no snapshot");
+}
+
+TEST_F(a_database_copy, refuses_a_snapshot_that_omits_its_unacknowledged_changes) {
+  chunks.back().history.acknowledged = serial{1};
+  chunks.back().recent.clear();
+  begin();
+  store_rows();
+  expect_failure("it includes 0 changes after 1");
+}
+
+TEST_F(a_database_copy, ends_when_the_source_and_no_one_else_closes_the_session) {
+  begin();
+  const closed farewell{session.session, refusal::session_unwanted, "going away"};
+  copy->handle_closed(peer_id{8}, farewell, now);
+  EXPECT_FALSE(copy->outcome());
+  copy->handle_closed(source, farewell, now);
+  expect_failure("going away");
+}
+
+TEST_F(a_database_copy, tells_the_source_when_it_is_stopped_and_stores_nothing_more) {
+  begin();
+  copy->stop();
+  receive_chunks();
+  EXPECT_EQ(std::get<closed>(shared->effects.messages.back().content).reason, refusal::session_unwanted);
+  EXPECT_FALSE(shared->effects.persist);
+}
+
+/// The master "M" and its slave "A". A replica that rejoins waits until the test calls `end_saving`.
+struct a_rejoin_command : ::testing::Test {
+  a_rejoin_command() {
+    auto master = cluster::defaults("M", role::master);
+    master.cannot_rejoin = [this](byte_view) { return is_slave_old; };
+    grid.start(master);
+    grid.start(cluster::defaults("A", role::slave));
+    grid.run(5s);
+    grid.propose("M", "one=1");
+    grid.run(2s);
+  }
+
+  std::uint64_t command(const std::string& at, const std::string& name) {
+    grid.at(at).replica->handle_rejoin(ticket{++last_call}, name, grid.now());
+    grid.barrier(at);  // performs the effects
+    grid.run(3s);
+    return last_call;
+  }
+  void end_saving(const result<std::string>& folder) {
+    ASSERT_TRUE(grid.is("A", phase::copying));
+    grid.at("A").replica->handle_tail_saved(folder, grid.now());
+    grid.barrier("A");
+    grid.run(40s);
+  }
+  void expect_failure(const std::string& at, std::uint64_t call, errc code, const std::string& words) {
+    const auto* answer = grid.answer(at, call);
+    ASSERT_TRUE(answer != nullptr && !*answer);
+    EXPECT_EQ(answer->error().code, code);
+    EXPECT_THAT(answer->error().message, ::testing::HasSubstr(words));
+  }
+
+  bool is_slave_old{false};
+  std::uint64_t last_call{1000};
+  cluster grid;
+};
+
+TEST_F(a_rejoin_command, replaces_nothing_if_the_data_cannot_be_saved) {
+  grid.at("A").events.clear();
+  const auto call = command("A", "A");
+  end_saving(fail(errc::storage_full, "no room"));
+  expect_failure("A", call, errc::storage_full, "so it keeps it: no room; it is now a slave");
+  EXPECT_FALSE(grid.reported("A", event_kind::snapshot_installed));
+  EXPECT_TRUE(grid.is("A", phase::active));
+}
+
+TEST_F(a_rejoin_command, fails_if_the_replica_does_not_follow_after_the_copy) {
+  const auto call = command("A", "A");
+  grid.on_send = [this](const auto&, const auto&, const message& sent) {
+    const auto* request = std::get_if<open>(&sent);
+    if (request != nullptr && request->purpose == open_purpose::follow) grid.cut("M", "A");
+  };
+  end_saving("folder");
+  expect_failure("A", call, errc::conflict, "does not follow it");
+}
+
+TEST_F(a_rejoin_command, is_repeated_if_the_order_is_lost) {
+  grid.on_send = [this](const auto&, const auto&, const message& sent) {
+    std::holds_alternative<rejoin>(sent) ? grid.cut("M", "A") : grid.heal_all();
+  };
+  const auto call = command("M", "A");
+  EXPECT_TRUE(grid.is("A", phase::active));
+  grid.on_send = nullptr;
+  grid.heal_all();
+  grid.run(2s);
+  end_saving("folder");
+  EXPECT_EQ(grid.at("M").answers.at(call), serial{1});
+}
+
+TEST_F(a_rejoin_command, is_refused_while_another_runs_which_still_succeeds) {
+  const auto first = command("M", "A");
+  expect_failure("M", command("M", "A"), errc::conflict, "rejoining already");
+  end_saving("folder");
+  EXPECT_EQ(grid.at("M").answers.at(first), serial{1});
+}
+
+TEST_F(a_rejoin_command, has_an_unknown_outcome_if_the_master_stops_and_is_refused_afterwards) {
+  const auto call = command("M", "A");
+  grid.at("M").replica->handle_stop(grid.now());
+  expect_failure("M", command("M", "A"), errc::unavailable, "has stopped");
+  expect_failure("M", call, errc::outcome_unknown, "no longer the master");
+}
+
+TEST_F(a_rejoin_command, for_another_replica_is_refused_by_a_slave) {
+  expect_failure("A", command("A", "M"), errc::not_master, "run the command at the master");
+  EXPECT_TRUE(grid.is("M", phase::serving));
+}
+
+TEST_F(a_rejoin_command, is_not_sent_to_a_release_that_lacks_it) {
+  is_slave_old = true;
+  expect_failure("M", command("M", "A"), errc::incompatible, "--initdb-from-replica M");
+  EXPECT_TRUE(grid.is("A", phase::active));
+}
+
+TEST_F(a_rejoin_command, from_another_grid_does_not_take_a_slave_from_its_master) {
+  prng random{5};
+  rejoin order;
+  order.id = uuid::random(random);
+  order.from.role = role::master;
+  order.from.phase = phase::serving;
+  order.from.history = grid.at("M").replica->history();
+  order.from.history.database = uuid::random(random);
+  grid.inject("A", peer_id{99}, order);
+  const auto& answer = std::get<rejoin>(grid.sent_to_unknown_peers.at(0).content);
+  EXPECT_EQ(answer.reached, rejoin::step::failed);
+  EXPECT_EQ(answer.text, "'A' follows 'M' in another grid");
+  EXPECT_TRUE(grid.is("A", phase::active));
+}
+
 }  // namespace
 }  // namespace muster::replication::testing

@@ -97,8 +97,8 @@ void rejoining::handle_saved(const result<std::string>& folder, instant now) {
   const auto& name = shared_.options.name;
   if (!folder) {
     own_.starter.start_as(role::slave, now);
-    return finish(
-        fail(folder.error().code, "'{}' cannot save its data, so it keeps it: {}", name, folder.error().message));
+    return finish(fail(folder.error().code, "'{}' cannot save its data, so it keeps it: {}; it is now a slave", name,
+                       folder.error().message));
   }
   const auto& master = masters_.begin()->second;
   shared_.report(event_kind::became_slave, name,

@@ -582,5 +582,60 @@ TEST_F(catch_up, endpoints_that_change_during_a_snapshot_reach_the_master) {
   EXPECT_TRUE(cluster_.reported("M", event_kind::snapshot_sent));
 }
 
+TEST_F(catch_up, a_slave_that_stalls_on_its_last_batch_delays_callers_only_briefly_and_keeps_its_session) {
+  start_master();
+  start_slave("A");
+  ASSERT_TRUE(becomes_active("A"));
+  cluster_.crash("A");
+  write("M", 0, 3);
+  cluster_.at("M").events.clear();
+  cluster_.on_send = [&](const std::string&, const std::string& to, const message& sent) {
+    if (std::holds_alternative<append>(sent)) cluster_.pause(to);
+  };
+  start_slave("A");
+  ASSERT_TRUE(cluster_.run_until([&] { return cluster_.at("A").paused; }, seconds{5}));
+  cluster_.on_send = {};
+  const auto call = cluster_.propose("M", "late=1");
+  const instant bound = cluster_.now() + options{}.join_timeout;
+  cluster_.run(milliseconds{100});
+  EXPECT_EQ(cluster_.answer("M", call), nullptr);
+  cluster_.run_until([&] { return cluster_.now() >= bound; }, seconds{1});
+  ASSERT_NE(cluster_.answer("M", call), nullptr);
+  EXPECT_TRUE(*cluster_.answer("M", call));
+  cluster_.resume("A");
+  EXPECT_TRUE(becomes_active("A"));
+  EXPECT_FALSE(cluster_.reported("M", event_kind::slave_dropped));
+}
+
+TEST_F(catch_up, a_snapshot_whose_session_ends_during_a_write_is_not_continued_by_the_next) {
+  const auto small_chunks = [](options& settings) { settings.message_bytes_max = 100; };
+  start_master(small_chunks);
+  write("M", 0, 100);
+  cluster_.faults.commit_time_max = milliseconds{5};
+  start_slave("A");
+  const auto& slave = cluster_.at("A");
+  ASSERT_TRUE(cluster_.run_until([&] { return slave.disk.replacement && slave.storing; }, seconds{5}));
+  cluster_.crash("M");
+  std::optional<std::uint64_t> first_wanted;
+  cluster_.on_send = [&](const std::string&, const std::string&, const message& sent) {
+    const auto* request = std::get_if<snapshot_received>(&sent);
+    if (request != nullptr && !first_wanted) first_wanted = request->next_index;
+  };
+  start_master(small_chunks);
+  EXPECT_TRUE(becomes_active("A"));
+  EXPECT_EQ(first_wanted, 0U);
+  expect_equal("A", "M");
+}
+
+TEST_F(catch_up, a_known_slave_that_returns_costs_the_master_no_write) {
+  start_master();
+  start_slave("A");
+  cluster_.run(seconds{5});
+  const int steps = cluster_.at("M").disk.steps;
+  start_slave("A");
+  ASSERT_TRUE(becomes_active("A"));
+  EXPECT_EQ(cluster_.at("M").disk.steps, steps);
+}
+
 }  // namespace
 }  // namespace muster::replication::testing

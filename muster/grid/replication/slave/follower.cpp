@@ -140,14 +140,15 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
         !self.history.has_database() || answer.replica.history.database == self.history.database;
     return is_same_database ? answer.replica.history.terms.current().number : 0;
   };
-  std::ranges::stable_sort(masters, std::greater{}, rank);
+  // Among masters with the same term number, prefer the one whose term this replica already has.
+  std::ranges::stable_sort(masters, std::greater{}, [&](const discovery::answer& answer) {
+    return std::pair{rank(answer), answer.replica.history.terms.current() == self.history.terms.current()};
+  });
   const discovery::answer* best = &masters.front();
   for (const auto& other : masters) {
     const term other_term = other.replica.history.terms.current();
     if (rank(other) == 0 || rank(other) != rank(*best) || other_term == best->replica.history.terms.current()) continue;
-    if (other_term == self.history.terms.current()) {
-      best = &other;  // both masters have the same term number: prefer the one whose term this replica already has
-    } else if (best->replica.history.terms.current() != self.history.terms.current()) {
+    if (best->replica.history.terms.current() != self.history.terms.current()) {
       become_refused(
           event_kind::refused_master, other.replica.name,
           fmt::format("'{}' is master in term {} and '{}' in term {}: '{}' cannot know which one to follow. Stop one "

@@ -263,5 +263,185 @@ TEST_F(refusals, of_a_slave_are_reported_once_not_at_every_attempt) {
   EXPECT_EQ(report_count, 1);
 }
 
+TEST_F(refusals, a_starting_master_can_neither_be_followed_nor_copied) {
+  start_replica("M", role::master);
+  open request = open_request("B");
+  EXPECT_EQ(answer_to<refused>(request).value().reason, refusal::not_ready);
+  request.purpose = open_purpose::copy;
+  EXPECT_EQ(answer_to<refused>(request).value().reason, refusal::not_ready);
+}
+
+TEST_F(refusals, a_slave_beyond_the_limit_of_sessions_is_refused_until_another_leaves) {
+  for (std::size_t i = 1; i < options{}.sessions_max; ++i) {
+    ASSERT_TRUE(answer_to<opened>(open_request(std::to_string(i))));
+  }
+  EXPECT_EQ(answer_to<refused>(open_request("B")).value().reason, refusal::not_ready);
+  cluster_.crash("A");
+  EXPECT_TRUE(answer_to<opened>(open_request("B")));
+}
+
+TEST_F(refusals, a_master_remembers_a_bounded_number_of_refused_replicas) {
+  for (int i = 1; i <= 100; ++i) {
+    open request = open_request(std::to_string(i));
+    request.from.versions = {200, 200};
+    ASSERT_TRUE(answer_to<refused>(request));
+  }
+  const auto remembered = cluster_.at("M").replica->recent_refusals(cluster_.now());
+  EXPECT_LE(remembered.size(), 64U);
+  EXPECT_TRUE(remembered.contains("100"));
+}
+
+TEST_F(refusals, a_slave_that_acknowledges_a_change_that_the_master_lacks_loses_its_session) {
+  const history own = cluster_.at("M").replica->history();
+  const auto granted = answer_to<opened>(open_request("B", own)).value();
+  cluster_.inject("M", peer_id{1'000'000}, appended{.session = granted.session, .last = next(own.last)});
+  EXPECT_EQ(std::get<closed>(cluster_.sent_to_unknown_peers.back().content).reason, refusal::cannot_apply);
+  EXPECT_EQ(cluster_.at("M").replica->history(), own);
+}
+
+TEST_F(refusals, a_change_is_refused_while_too_many_bytes_are_waiting) {
+  auto limited = cluster::defaults("M", role::master);
+  limited.proposal_bytes_max = 6;
+  cluster_.start(limited);
+  cluster_.run(seconds{5});
+  const auto calls = cluster_.propose_together("M", {"a=1", "b=2", "c=3"});
+  cluster_.run(seconds{1});
+  const auto again = cluster_.propose("M", "d=4");
+  cluster_.run(seconds{1});
+  const auto& answers = cluster_.at("M").answers;
+  EXPECT_EQ(answers.at(calls[1]), serial{2});
+  ASSERT_FALSE(answers.at(calls[2]));
+  EXPECT_EQ(answers.at(calls[2]).error().code, errc::limit_exceeded);
+  EXPECT_EQ(answers.at(again), serial{3});
+}
+
+TEST_F(refusals, a_change_whose_commit_ends_after_the_master_has_stepped_down_has_an_unknown_outcome) {
+  cluster_.run(seconds{3});
+  cluster_.faults.commit_time_max = milliseconds{10};
+  const auto call = cluster_.propose("M", "a=1");
+  ASSERT_TRUE(cluster_.at("M").storing);
+  auto successor = open_request("B", cluster_.at("A").replica->history()).from;
+  successor.role = role::master;
+  successor.phase = phase::serving;
+  successor.history.terms.begin({.number = 2, .id = uuid::random(random_)}, serial{1});
+  cluster_.inject("M", peer_id{1'000'000}, describe{.round = 1, .from = successor});
+  cluster_.run(seconds{1});
+  ASSERT_FALSE(cluster_.at("M").answers.at(call));
+  EXPECT_EQ(cluster_.answer("M", call)->error().code, errc::outcome_unknown);
+}
+
+TEST_F(refusals, a_change_whose_commit_ends_after_the_master_has_stopped_has_an_unknown_outcome) {
+  cluster_.run(seconds{3});
+  cluster_.faults.commit_time_max = milliseconds{10};
+  const auto call = cluster_.propose("M", "a=1");
+  ASSERT_TRUE(cluster_.at("M").storing);
+  cluster_.at("M").replica->handle_stop(cluster_.now());
+  cluster_.run(seconds{1});
+  EXPECT_TRUE(cluster_.at("A").machine->published.empty());
+  ASSERT_FALSE(cluster_.at("M").answers.at(call));
+  EXPECT_EQ(cluster_.answer("M", call)->error().code, errc::outcome_unknown);
+}
+
+TEST_F(refusals, a_replica_does_not_start_with_a_limit_of_zero_or_a_nameless_source) {
+  for (const auto limit : {&options::batch_changes_max, &options::message_bytes_max, &options::snapshot_window_chunks,
+                           &options::sessions_max}) {
+    auto limited = cluster::defaults("B", role::slave);
+    limited.*limit = 0;
+    EXPECT_FALSE(cluster_.start(limited));
+    limited.*limit = 1;
+    EXPECT_TRUE(cluster_.start(limited));
+  }
+  auto copying = cluster::defaults("B", role::slave);
+  copying.initdb_from_replica = "";
+  EXPECT_FALSE(cluster_.start(copying));
+}
+
+/// The test plays the masters. "A" has the data of the first term, and "B" has none.
+class a_slave_of_played_masters : public refusals {
+ protected:
+  self_description own_master() {
+    auto out = open_request("M", cluster_.at("A").replica->history()).from;
+    out.role = role::master;
+    out.phase = phase::serving;
+    return out;
+  }
+  /// Its term has the same number as that of `own_master`.
+  self_description rival(const std::string& name) {
+    auto out = own_master();
+    out.name = name;
+    out.history.terms = {};
+    out.history.terms.begin({.number = 1, .id = uuid::random(random_)}, serial{1});
+    return out;
+  }
+  /// Starts `slave`, and answers its first search from the peers 100, 101 and so on. Returns the one that it asks.
+  std::optional<peer_id> choice_of(const std::string& slave, const std::vector<self_description>& masters) {
+    cluster_.crash("M");
+    start_replica(slave, role::slave);
+    cluster_.sent_to_unknown_peers.clear();
+    std::uint64_t peer = 100;
+    for (const auto& master : masters) cluster_.inject(slave, peer_id{peer++}, description{.round = 1, .from = master});
+    cluster_.run(milliseconds{10});
+    if (cluster_.sent_to_unknown_peers.empty()) return std::nullopt;
+    return cluster_.sent_to_unknown_peers.back().to;
+  }
+  void grant_session(std::uint8_t version, catch_up_plan plan) {
+    const auto master = own_master();
+    ASSERT_EQ(choice_of("B", {master}), peer_id{100});
+    cluster_.inject("B", peer_id{100}, opened{/*attempt=*/1, session_id{5}, version, plan, master, /*replicas=*/{}});
+  }
+  void expect_closed(refusal reason, const std::string& words) {
+    const auto& farewell = std::get<closed>(cluster_.sent_to_unknown_peers.back().content);
+    EXPECT_EQ(farewell.reason, reason);
+    EXPECT_NE(farewell.message.find(words), std::string::npos) << farewell.message;
+    EXPECT_FALSE(cluster_.at("B").replica->has_database());
+  }
+};
+
+TEST_F(a_slave_of_played_masters, follows_neither_of_two_unknown_ones_with_the_same_term_number) {
+  EXPECT_FALSE(choice_of("B", {rival("X"), rival("Y")}));
+  EXPECT_NE(cluster_.at("B").replica->trouble().find("cannot know which one to follow"), std::string::npos);
+}
+
+TEST_F(a_slave_of_played_masters, prefers_its_own_to_rivals_with_the_same_term_number) {
+  EXPECT_EQ(choice_of("A", {own_master(), rival("X"), rival("Y")}), peer_id{100});
+  EXPECT_EQ(choice_of("A", {rival("X"), own_master(), rival("Y")}), peer_id{101});
+}
+
+TEST_F(a_slave_of_played_masters, prefers_its_own_even_if_two_rivals_answer_first) {
+  EXPECT_EQ(choice_of("A", {rival("X"), rival("Y"), own_master()}), peer_id{102});
+}
+
+TEST_F(a_slave_of_played_masters, refuses_a_session_in_a_version_that_it_lacks) {
+  grant_session(/*version=*/200, catch_up_plan::snapshot);
+  expect_closed(refusal::no_common_version, "version");
+}
+
+TEST_F(a_slave_of_played_masters, refuses_to_catch_up_from_the_log_without_a_database) {
+  grant_session(/*version=*/1, catch_up_plan::log);
+  expect_closed(refusal::cannot_apply, "would continue after");
+}
+
+TEST_F(a_slave_of_played_masters, refuses_a_snapshot_of_another_term_than_the_sessions) {
+  grant_session(/*version=*/1, catch_up_plan::snapshot);
+  snapshot_chunk chunk;
+  chunk.session = session_id{5};
+  chunk.is_last = true;
+  chunk.history = rival("X").history;
+  cluster_.inject("B", peer_id{100}, chunk);
+  expect_closed(refusal::cannot_apply, "its term differs");
+}
+
+TEST_F(a_slave_of_played_masters, ignores_changes_while_it_awaits_a_snapshot) {
+  grant_session(/*version=*/1, catch_up_plan::snapshot);
+  append early;
+  early.session = session_id{5};
+  early.master_term = own_master().history.terms.current();
+  early.entries.push_back({serial{1}, shared_bytes{text("a=1")}});
+  early.active = true;
+  cluster_.inject("B", peer_id{100}, early);
+  EXPECT_TRUE(cluster_.is("B", phase::catching_up));
+  EXPECT_TRUE(cluster_.at("B").machine->published.empty());
+}
+
 }  // namespace
 }  // namespace muster::replication::testing

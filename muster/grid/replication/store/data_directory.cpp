@@ -101,7 +101,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
     }
     return failure_to(fmt::format("create the database directory '{}'", path.string()), errno);
   }
-  if (auto synced = sync_directory(parent); !synced) return fail(std::move(synced).error());
+  if (auto synced = sync_directory(path / ".."); !synced) return fail(std::move(synced).error());
   return false;
 }
 

@@ -1,16 +1,25 @@
 #include "muster/grid/replication/store/data_directory.hpp"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/capability.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <fstream>
 #include <string>
 
 #include "muster/base/codec.hpp"
+#include "muster/grid/replication/store/database_file.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
+#include "muster/grid/replication/store/event_files.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/lmdb_step.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
+#include "muster/grid/replication/store/reader_process.hpp"
 #include "tests/support/scratch_directory.hpp"
 
 namespace muster::os {
@@ -138,6 +147,168 @@ TEST(data_directory, with_a_truncated_database_is_locked_for_a_repair_and_the_st
     ASSERT_FALSE(refused);
     EXPECT_NE(refused.error().message.find(cause), std::string::npos) << refused.error().message;
   }
+}
+
+template <typename Value>
+std::optional<errc> refusal_code_in(const result<Value>& returned) {
+  return returned ? std::nullopt : std::optional{returned.error().code};
+}
+
+/// For a death test: gives up root's exemption from file permissions, and exits with 0 if `action` fails with `code`.
+template <typename Action>
+[[noreturn]] void exit_after_unprivileged_try(errc code, const Action& action) {
+  __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+  std::array<__user_cap_data_struct, 2> none{};
+  if (::syscall(SYS_capset, &header, none.data()) != 0) ::_exit(2);
+  ::_exit(refusal_code_in(action()) == code ? 0 : 1);
+}
+
+/// Locks one byte of LMDB's lock file, as another process would.
+file_descriptor lock_byte_of_lock_file(const std::filesystem::path& directory, off_t offset) {
+  file_descriptor out{::open((directory / "lock.mdb").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, file_mode)};
+  struct flock range {};
+  range.l_type = F_RDLCK;
+  range.l_start = offset;
+  range.l_len = 1;
+  EXPECT_EQ(::fcntl(out.get(), F_OFD_SETLK, &range), 0);
+  return out;
+}
+
+TEST(data_directory, with_an_impossible_path_is_an_invalid_argument) {
+  const scratch_directory scratch;
+  std::ofstream{scratch.path() / "file"} << "x";
+  std::filesystem::create_symlink("loop", scratch.path() / "loop");
+  for (const auto& name : {std::string{"file/db"}, std::string{"loop"}, std::string(300, 'x')}) {
+    EXPECT_TRUE(acquire_error(scratch.path() / name, errc::invalid_argument).starts_with("cannot access")) << name;
+  }
+}
+
+TEST(data_directory, is_not_created_behind_a_dangling_link) {
+  const scratch_directory scratch;
+  std::filesystem::create_symlink("unmounted", scratch.path() / "db");
+  EXPECT_TRUE(acquire_error(scratch.path() / "db", errc::io_error).starts_with("cannot create"));
+  EXPECT_FALSE(std::filesystem::exists(scratch.path() / "unmounted"));
+}
+
+TEST(data_directory, with_a_file_that_the_user_may_not_open_is_an_invalid_argument) {
+  for (const char* name : {"data.mdb", "muster.lock"}) {
+    const scratch_directory scratch;
+    ASSERT_TRUE(lmdb_store::open(data_directory::acquire(scratch.path()).value(), {}));
+    std::filesystem::permissions(scratch.path() / name, std::filesystem::perms::none);
+    const auto acquire = [&] { return data_directory::acquire(scratch.path()); };
+    EXPECT_EXIT(exit_after_unprivileged_try(errc::invalid_argument, acquire), ::testing::ExitedWithCode(0), "");
+  }
+}
+
+TEST(a_reader_of_a_database, is_refused_if_a_replica_runs_and_it_may_not_write_the_lock_file) {
+  const scratch_directory scratch;
+  const auto running_replica = lock_byte_of_lock_file(scratch.path(), /*offset=*/0);
+  std::filesystem::permissions(scratch.path() / "lock.mdb", std::filesystem::perms::owner_read);
+  const auto become = [&] { return become_reader(scratch.path()); };
+  EXPECT_EXIT(exit_after_unprivileged_try(errc::permission_denied, become), ::testing::ExitedWithCode(0), "");
+}
+
+TEST(a_reader_of_a_database, is_told_if_another_reader_has_its_process_id) {
+  const scratch_directory scratch;
+  ASSERT_TRUE(lmdb_store::open(data_directory::acquire(scratch.path()).value(), {}));
+  const auto other_reader = lock_byte_of_lock_file(scratch.path(), ::getpid());
+  const auto refused = measure_database(scratch.path());
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, errc::io_error);
+  EXPECT_NE(refused.error().message.find("with the same process id"), std::string::npos) << refused.error().message;
+}
+
+TEST(a_reader_of_a_database, continues_in_a_child_if_its_process_id_is_taken_and_passes_on_the_exit_status) {
+  const scratch_directory scratch;
+  ASSERT_TRUE(lmdb_store::open(data_directory::acquire(scratch.path()).value(), {}));
+  const auto read_and_exit = [&] {
+    const auto other_reader = lock_byte_of_lock_file(scratch.path(), ::getpid());
+    ::_exit(become_reader(scratch.path()) && measure_database(scratch.path()) ? 42 : 2);
+  };
+  EXPECT_EXIT(read_and_exit(), ::testing::ExitedWithCode(42), "");
+}
+
+TEST(a_reader_of_a_database, follows_when_the_writer_grows_the_file_beyond_its_map) {
+  const scratch_directory scratch;
+  auto writer = lmdb::environment::open(scratch.path(), {.map_bytes = 8U << 20U, .without_lock_file = true}).value();
+  auto reader =
+      lmdb::environment::open(scratch.path(), {.map_bytes = 1U << 20U, .read_only = true, .without_lock_file = true})
+          .value();
+  lmdb::transaction txn;
+  ASSERT_EQ(writer.begin_write(txn), 0);
+  ASSERT_EQ(lmdb::put_meta(txn.get(), "large", bytes(2U << 20U)), 0);
+  ASSERT_EQ(txn.commit(), 0);
+  ASSERT_EQ(reader.begin_read(txn), 0);
+  std::vector<std::string> tables;
+  ASSERT_EQ(lmdb::environment::list_tables(txn.get(), tables), 0);
+  EXPECT_EQ(tables, std::vector<std::string>{"meta"});
+}
+
+TEST(a_reader_of_a_database, reports_a_file_that_lmdb_does_not_recognize_as_corrupt) {
+  const scratch_directory scratch;
+  std::ofstream{scratch.path() / "data.mdb"} << std::string(100'000, 'x');
+  EXPECT_EQ(refusal_code_in(lmdb::environment::open(scratch.path(), {.read_only = true})), errc::corrupt);
+}
+
+TEST(dropping_rows, spares_the_tables_whose_names_only_resemble_ours) {
+  const scratch_directory scratch;
+  make_tables(scratch.path(), {"rows-1-1", "rows-2", "rows-2-1", "rows-2-1x", "rows-2-256", "rows-x-1"});
+  auto env = lmdb::environment::open(scratch.path(), {}).value();
+  lmdb::transaction txn;
+  ASSERT_EQ(env.begin_write(txn), 0);
+  ASSERT_EQ(lmdb::drop_rows_except(txn.get(), /*generation=*/1), 0);
+  std::vector<std::string> tables;
+  ASSERT_EQ(lmdb::environment::list_tables(txn.get(), tables), 0);
+  EXPECT_EQ(tables, (std::vector<std::string>{"rows-1-1", "rows-2", "rows-2-1x", "rows-2-256", "rows-x-1"}));
+}
+
+TEST(a_new_database_file, is_removed_if_the_former_one_cannot_be_examined_or_replaced) {
+  const scratch_directory scratch;
+  const auto former = scratch.path() / "data.mdb";
+  const auto replace = [&] { return database_file::begin(scratch.path(), /*content_bytes_max=*/0).value().finish(); };
+  std::filesystem::create_symlink("data.mdb", former);
+  EXPECT_EQ(refusal_code_in(replace()), errc::io_error);
+  EXPECT_TRUE(std::filesystem::is_symlink(former));
+  std::filesystem::remove(former);
+  std::filesystem::create_directory(former);
+  EXPECT_EQ(refusal_code_in(replace()), errc::io_error);
+  EXPECT_FALSE(std::filesystem::exists(scratch.path() / database_file::unfinished_name));
+}
+
+TEST(the_folder_of_a_backup, needs_a_parent_and_has_one_writer_at_a_time) {
+  const scratch_directory scratch;
+  EXPECT_EQ(refusal_code_in(claim_backup_folder(scratch.path() / "missing" / "backup")), errc::invalid_argument);
+  auto first = claim_backup_folder(scratch.path()).value();
+  EXPECT_EQ(refusal_code_in(claim_backup_folder(scratch.path())), errc::locked);
+  first = {};
+  EXPECT_TRUE(claim_backup_folder(scratch.path()));
+}
+
+TEST(the_event_files, are_read_from_a_distance_before_their_end) {
+  const scratch_directory scratch;
+  std::ofstream{scratch.path() / "events-9.log"} << "one\ntwo\n";
+  std::ofstream{scratch.path() / "events-10.log"} << "six\n";
+  for (const auto& [distance, expected] :
+       {std::pair{0U, ""}, {3U, "ix"}, {4U, "six"}, {8U, "twosix"}, {99U, "onetwosix"}}) {
+    event_file_reader reader{scratch.path()};
+    reader.seek_from_end(distance);
+    std::string lines;
+    while (const auto line = reader.next_line().value()) lines += *line;
+    EXPECT_EQ(lines, expected);
+    EXPECT_EQ(reader.take_missed_files(), 0U);
+  }
+}
+
+TEST(the_event_files, report_a_file_that_cannot_be_opened_and_work_again_once_it_can) {
+  const scratch_directory scratch;
+  std::filesystem::create_symlink("events-1.log", scratch.path() / "events-1.log");
+  event_file_writer writer{scratch.path(), /*bytes_max=*/8000};
+  event_file_reader reader{scratch.path()};
+  EXPECT_EQ(refusal_code_in(writer.append("refused\n")), errc::io_error);
+  EXPECT_EQ(refusal_code_in(reader.next_line()), errc::io_error);
+  std::filesystem::remove(scratch.path() / "events-1.log");
+  ASSERT_TRUE(writer.append("kept\n"));
+  EXPECT_EQ(reader.next_line().value(), "kept");
 }
 
 }  // namespace

@@ -86,9 +86,8 @@ result<void> check_empty(const std::filesystem::path& directory, std::string_vie
 }
 
 result<void> make_target_directory(const std::filesystem::path& directory) {
-  if (::mkdir(directory.c_str(), directory_mode) == 0) {
-    return sync_directory(directory.has_parent_path() ? directory.parent_path() : std::filesystem::path{"."});
-  }
+  // For a path that ends with a slash, `parent_path` would be the directory itself.
+  if (::mkdir(directory.c_str(), directory_mode) == 0) return sync_directory(directory / "..");
   if (errno == EEXIST) return {};
   return fail(errc::invalid_argument, "cannot create the directory '{}': {}", directory.string(),
               system_message(errno));

@@ -140,12 +140,12 @@ int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replica
   return 0;
 }
 
-int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation) {
+int drop_rows_except(MDB_txn* txn, std::uint64_t generation) {
   std::vector<std::string> names;
   if (const int status = environment::list_tables(txn, names); status != 0) return status;
   for (const std::string& name : names) {
     const auto parsed = format::parse_rows_table(name);
-    if (!parsed || (parsed->generation == generation) != (selection == generations::only)) continue;
+    if (!parsed || parsed->generation == generation) continue;
     MDB_dbi table = 0;
     if (const int status = mdb_dbi_open(txn, name.c_str(), MDB_INTEGERKEY, &table); status != 0) return status;
     if (const int status = mdb_drop(txn, table, /*del=*/1); status != 0) return status;

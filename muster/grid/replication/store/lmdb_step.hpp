@@ -20,9 +20,8 @@ namespace muster::os::lmdb {
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                              std::uint64_t& digest, std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
-enum class generations { only, all_but };
-/// Drops the tables of `generation` (`only`), or those of every other generation (`all_but`).
-[[nodiscard]] int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation);
+/// Drops the tables of every other generation.
+[[nodiscard]] int drop_rows_except(MDB_txn* txn, std::uint64_t generation);
 
 [[nodiscard]] int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries);
 /// Erases the log entries whose serial is less than `below`.

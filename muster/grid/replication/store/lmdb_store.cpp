@@ -314,7 +314,7 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
 int lmdb_store::drop_other_generations() {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
-  if (status == 0) status = lmdb::drop_rows(txn.get(), lmdb::generations::all_but, generation_);
+  if (status == 0) status = lmdb::drop_rows_except(txn.get(), generation_);
   return status == 0 ? txn.commit() : status;
 }
 
@@ -326,10 +326,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
     // Grow the map now, so that it holds the whole first transaction. Most replacements need only that one.
     static_cast<void>(grow_map(env_.high_water_pages() + 2 * replacement_transaction_bytes / page_bytes_));
     if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
-    if (const int status = lmdb::drop_rows(replacement_.txn.get(), lmdb::generations::all_but, generation_);
-        status != 0) {
-      return status;
-    }
+    if (const int status = lmdb::drop_rows_except(replacement_.txn.get(), generation_); status != 0) return status;
   }
   // The map cannot grow during a transaction, and a transaction fails if the map fills up. So check in advance.
   const std::uint64_t pages_needed = replacement_.pages() +
@@ -375,7 +372,7 @@ int lmdb_store::swap_in_replacement(const replication::commit& step) {
     if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
   }
   MDB_txn* const txn = replacement_.txn.get();
-  int status = lmdb::drop_rows(txn, lmdb::generations::all_but, replacement_.generation);
+  int status = lmdb::drop_rows_except(txn, replacement_.generation);
   if (status == 0) status = lmdb::clear_log(txn);
   if (status == 0) status = lmdb::append_log(txn, step.log_append);
   if (status == 0) status = lmdb::put_meta(txn, format::generation_key, format::encode_number(replacement_.generation));

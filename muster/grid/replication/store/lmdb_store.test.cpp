@@ -2,14 +2,20 @@
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
+#include <sys/resource.h>
 
 #include <algorithm>
+#include <csignal>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "muster/base/codec.hpp"
 #include "muster/base/prng.hpp"
+#include "muster/grid/replication/store/database_file.hpp"
+#include "muster/grid/replication/store/database_format.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
 #include "tests/support/scratch_directory.hpp"
 #include "tests/support/store_content.hpp"
 
@@ -51,6 +57,7 @@ class database {
     directory_.reset();
     open();
   }
+  [[nodiscard]] const std::filesystem::path& path() const { return directory_->path(); }
   lmdb_store& operator*() { return *store_; }
   lmdb_store* operator->() { return store_.get(); }
 
@@ -452,6 +459,113 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
     }
     RC_ASSERT(db.content() == expected);
   }
+}
+
+/// Large enough for the store to reopen LMDB after the transaction, and for a backup to need two transactions.
+commit large_first_step(commit::kind kind) {
+  commit out = replacement_step(kind, /*is_first=*/true, {});
+  for (std::uint64_t key = 1; key <= 18; ++key) out.rows.push_back({1, key, filled(mebibyte, key)});
+  return out;
+}
+
+TEST(a_large_replacement, survives_a_change_between_its_steps_and_is_backed_up_whole) {
+  database db{{.map_bytes = mebibyte}};
+  store_content expected;
+  commit first = large_first_step(commit::kind::replacement_rows);
+  expected.apply(first);
+  ASSERT_EQ(outcome(db->commit(std::move(first))), "done");
+  ASSERT_EQ(outcome(db->commit(change(1, {{2, 1, bytes_of("between")}}))), "done");
+  EXPECT_EQ(db.content().rows.size(), 1U);
+  ASSERT_EQ(outcome(db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {}))), "done");
+  const scratch_directory backup;
+  ASSERT_TRUE(backup_database(db.path(), backup.path()));
+  content_reader reader;
+  ASSERT_TRUE(check_database(backup.path(), reader));
+  EXPECT_TRUE(reader.content() == expected);
+}
+
+TEST(a_large_replacement, stops_the_store_and_stays_atomic_if_the_database_cannot_be_reopened) {
+  for (const auto kind : {commit::kind::replacement_swap, commit::kind::replacement_rows}) {
+    database db;
+    const auto lock_file = db.path() / "lock.mdb";
+    std::filesystem::remove(lock_file);
+    std::filesystem::create_directory(lock_file);
+    const bool is_swap = kind == commit::kind::replacement_swap;
+    EXPECT_EQ(db->commit(large_first_step(kind)).has_value(), !is_swap);
+    const auto refused = db->commit(change(1, {{2, 1, bytes_of("refused")}}));
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code, errc::io_error);
+    std::filesystem::remove(lock_file);
+    EXPECT_TRUE(outcome(db->commit(change(1, {}))).ends_with("accepts no changes after a failure"));
+    db.reopen();
+    EXPECT_EQ(db.content().rows.size(), is_swap ? 18U : 0U);
+  }
+}
+
+TEST(lmdb_store, accepts_a_change_but_not_the_swap_if_the_disk_has_no_room_for_the_open_replacement) {
+  database db;
+  ASSERT_TRUE(db->commit(
+      replacement_step(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, filled(5 * mebibyte, 5)}})));
+  commit step = change(1, {{1, 1, bytes_of("between")}});
+  store_content expected;
+  expected.apply(step);
+  rlimit original_limit{};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &original_limit), 0);
+  const auto old_handler = std::signal(SIGXFSZ, SIG_IGN);
+  const rlimit small_limit{.rlim_cur = 4 * mebibyte, .rlim_max = original_limit.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &small_limit), 0);
+  const auto committed = db->commit(std::move(step));
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &original_limit), 0);
+  (void)std::signal(SIGXFSZ, old_handler);
+  EXPECT_EQ(outcome(committed), "done");
+  const auto swapped = db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {}));
+  ASSERT_FALSE(swapped) << "the replacement lacks its first rows";
+  EXPECT_EQ(swapped.error().code, errc::conflict);
+  EXPECT_EQ(db.content(), expected);
+}
+
+/// Returns the content of the new database.
+store_content write_database_in_format_1(const std::filesystem::path& directory) {
+  store_content out{.meta = bytes_of("state"), .rows = {{{1, 7}, bytes_of("row")}}, .log = {}};
+  byte_writer format_record;
+  format_record.string("muster registry");
+  format_record.size(1);
+  auto file = database_file::begin(directory, mebibyte).value();
+  file.omit_checksums();
+  EXPECT_TRUE(file.write_rows(/*generation=*/1, [&](const auto& visit) { return visit(1, 7, out.rows.at({1, 7})); }));
+  EXPECT_TRUE(file.select("log", MDB_INTEGERKEY));
+  EXPECT_TRUE(file.write_named("meta", {{"format", std::move(format_record).take()},
+                                        {"generation", database_format::encode_number(1)},
+                                        {"state", out.meta}}));
+  EXPECT_TRUE(file.finish());
+  return out;
+}
+
+TEST(a_database_in_format_1, is_backed_up_in_the_same_format) {
+  const scratch_directory scratch;
+  const auto expected = write_database_in_format_1(scratch.path());
+  ASSERT_TRUE(backup_database(scratch.path(), scratch.path() / "backup"));
+  content_reader reader;
+  EXPECT_EQ(check_database(scratch.path() / "backup", reader).value().format, 1U);
+  EXPECT_EQ(reader.content(), expected);
+}
+
+TEST(a_database_in_format_1, is_unchanged_by_a_failed_conversion_and_is_converted_at_the_next_start) {
+  const scratch_directory scratch;
+  const auto expected = write_database_in_format_1(scratch.path());
+  const auto directory = data_directory::acquire(scratch.path()).value();
+  const auto before = read_file(directory.database_file(), mebibyte).value();
+  std::filesystem::create_directory(scratch.path() / database_file::unfinished_name);
+  const auto refused = lmdb_store::open(directory, {});
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, errc::io_error);
+  EXPECT_NE(refused.error().message.find("and is unchanged"), std::string::npos);
+  EXPECT_EQ(read_file(directory.database_file(), mebibyte).value(), before);
+  std::filesystem::remove(scratch.path() / database_file::unfinished_name);
+  ASSERT_TRUE(lmdb_store::open(directory, {}));
+  content_reader reader;
+  EXPECT_EQ(check_database(scratch.path(), reader).value().format, database_format::version);
+  EXPECT_EQ(reader.content(), expected);
 }
 
 }  // namespace
