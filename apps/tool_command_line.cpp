@@ -29,31 +29,34 @@ void declare_version(verb_parser& verb, version_command& parsed) {
 void declare_help(verb_parser& verb, std::vector<std::string>& words) {
   verb.description("Explain a command, with its options and examples.");
   verb.manual = {.usage = {"[COMMAND...]"}, .examples = "{program} servers logs"};
-  verb.add_operand("COMMAND", words, "The words of a command. Default: list all commands.")->required(false);
+  verb.add_operand("COMMAND", words, "The command to explain, such as `servers logs`. Default: list all commands.")
+      ->required(false);
 }
 
 void declare_muster(verb_parser& muster) {
   muster.description("Run programs on your machines, and let them find each other by name.");
   muster.manual = {
       .usage = {"COMMAND [ARGUMENTS]"},
-      .sections = {{"Environment",
-                    "A command asks an agent, unless it has a locator or a configuration file.",
-                    {{"MUSTER_ADDR", "The agent's URL. Default: http://127.0.0.1:8500."},
-                     {"MUSTER_TOKEN",
-                      "The token to show. Default: the file `admin-token` of a local agent, if the user owns it or is "
-                      "root."},
-                     {"MUSTER_CACERT", "The file of the grid's authority. Default: the system's."},
-                     {"ICE_CONFIG", "A file with Ice's properties, such as Ice.Default.Locator."},
-                     {"NO_COLOR", "If it is set, the output has no colour."}}},
-                   {"Notes",
-                    "A TIME has a unit: ms, s, m, h or d. Through a link named `icegridregistry` or `icegridnode`, "
-                    "muster behaves like that program."}},
+      .sections =
+          {{"Environment",
+            "Commands connect to an agent, unless you specify a locator or a configuration file.",
+            {{"MUSTER_ADDR", "The agent's URL. Default: http://127.0.0.1:8500."},
+             {"MUSTER_TOKEN",
+              "The bearer token to authenticate with. Default: the token in a local agent's `admin-token` file, if you "
+              "own that file or are root."},
+             {"MUSTER_CACERT",
+              "The certificate file of the grid's certificate authority (CA). Default: the system's trusted CAs."},
+             {"ICE_CONFIG", "A configuration file with Ice properties, such as Ice.Default.Locator."},
+             {"NO_COLOR", "If set, disables coloured output."}}},
+           {"Notes",
+            "A TIME value is a number with a unit: ms, s, m, h or d. When started through a link named "
+            "`icegridregistry` or `icegridnode`, muster behaves like that program."}},
       .examples = R"({program} agent --dev                  # a whole grid on this machine
 {program} run web -- ./web '{port}'    # run a program on it
 {program} help run                     # the same as muster run --help)",
       .exit_status =
-          "0 success; 1 refused or failed (standard error says why); 2 wrong usage. The commands agent, registry, node "
-          "and receptionist exit with 1 on wrong usage."};
+          "0 success; 1 rejected or failed (standard error says why); 2 wrong usage. The commands agent, registry, "
+          "node and receptionist exit with 1 on wrong usage."};
   muster.add_flag("-v,--version")->description("Show the version.");
 }
 
@@ -95,7 +98,7 @@ std::unique_ptr<verb_parser> command_tree() {
       .add("node", declare_node)
       .add("tls", declare_tls)
       .add("token", declare_token);
-  command_group{*muster, "Watch and repair a grid"}
+  command_group{*muster, "Monitor and repair a grid"}
       .add("status", declare_operate)
       .add("events", declare_events)
       .add("nodes", declare_operate)

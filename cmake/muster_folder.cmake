@@ -13,10 +13,10 @@ function(muster_compile_together target)
   endif()
 endfunction()
 
-# muster_busy(<target>): optimises the target for AddressSanitizer too. That doubles its compile time, so use it only
-# for code in which the tests spend much time.
+# muster_busy(<target>): optimises the target for AddressSanitizer and coverage too. That doubles its compile time, so
+# use it only for code in which the tests spend much time.
 function(muster_busy target)
-  if(MUSTER_SANITIZE MATCHES "address")
+  if(MUSTER_SANITIZE MATCHES "address" OR MUSTER_COVERAGE)
     target_compile_options(${target} PRIVATE -O1)
   endif()
 endfunction()

@@ -66,6 +66,10 @@ if(MUSTER_SANITIZE)
   endif()
 endif()
 
+if(MUSTER_COVERAGE)
+  include(coverage)
+endif()
+
 # Muster's own targets link muster_warnings; generated code does not. tools/lint adds clang's -Wshadow. That of GCC
 # also rejects a variable that is named after its type, which is our style.
 target_compile_options(muster_warnings INTERFACE

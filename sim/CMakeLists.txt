@@ -20,7 +20,7 @@ add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)
 target_compile_options(muster-sim PRIVATE ${MUSTER_TEST_OPTIONS})
 
-if(MUSTER_SANITIZE)
+if(MUSTER_INSTRUMENTED)
   # Each run.test.cpp tests the simulator itself: that a seed repeats its run, that the runs cover all situations, and
   # that planted bugs are detected. A sanitizer adds nothing to that. The tests at the end of this file do run the cores
   # under the sanitizers.

@@ -77,8 +77,8 @@ CLI::Option* add_agent_option(CLI::App& parser, std::vector<std::pair<std::strin
   const auto set_property = [&properties](const std::string& url) { properties.emplace_back(agent_property, url); };
   return parser
       .add_option_function<std::string>("--agent", set_property,
-                                        "Without a locator, ask this agent. HOST and HOST:PORT mean HTTP. Default: "
-                                        "MUSTER_ADDR, or http://127.0.0.1:8500.")
+                                        "The agent to connect to if no locator is set. HOST and HOST:PORT imply HTTP. "
+                                        "Default: MUSTER_ADDR, or http://127.0.0.1:8500.")
       ->type_name("URL")
       ->check([](const std::string& url) { return url.empty() ? "expected a URL" : ""; });
 }
@@ -90,31 +90,36 @@ void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string,
     const auto set_property = [&properties, property](const std::string& value) {
       properties.emplace_back(property, value);
     };
-    parser.add_option_function<std::string>(option, set_property, fmt::format("{} It sets {}.", description, property))
+    parser
+        .add_option_function<std::string>(option, set_property,
+                                          fmt::format("{} This option sets {}.", description, property))
         ->type_name(type_name)
         ->group(connection_options_title);
   };
   add_property_option("--locator", "PROXY", "Ice.Default.Locator",
-                      "Log in over Ice at this registry, and ask no agent.");
+                      "Log in to this registry over Ice, instead of connecting to an agent.");
   add_property_option("-r,--replica", "REPLICA", "IceGridAdmin.Replica",
-                      "Ask this replica. Default: the agent's; over Ice the master, or for reading a slave if the "
-                      "master is down.");
-  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's name. Default: muster.");
+                      "Send the request to this replica. Default: the replica that the agent uses. Over Ice the "
+                      "default is the master, and reads fall back to a slave if the master is down.");
+  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username",
+                      "The administrator's user name. Default: muster.");
   add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password",
-                      "The password. Other users can see a command line, so prefer a token or a configuration file.");
+                      "The administrator's password. Other users can see your command line, so prefer a token or a "
+                      "configuration file.");
 }
 
 void add_stable_option(CLI::App& parser, std::string& time) {
   parser
       .add_option("--stable", time,
-                  "How long each new server must keep passing before the update goes on, up to 24h. Default: 0s.")
+                  "How long each new server must keep passing its health checks before the update continues, up to "
+                  "24h. Default: 0s.")
       ->type_name("TIME")
       ->check(check_delay);
 }
 
 void add_down_option(CLI::App& parser, bool& allows_down_nodes) {
   parser.add_flag("--allow-down", allows_down_nodes,
-                  "Go on although a node is down. It gets the change when it returns.");
+                  "Continue even if a node is down. The node receives the change when it reconnects.");
 }
 
 std::string check_delay(const std::string& value) {

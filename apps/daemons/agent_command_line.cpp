@@ -8,12 +8,13 @@ namespace muster::config {
 namespace {
 
 constexpr const char* agent_description =
-    "Programs register with the agent and find each other through it, over Consul's HTTP interface and DNS. With "
-    "--server it also runs a replica of the registry. Beyond loopback it needs --tls or --insecure.\n"
-    "SIGINT and SIGTERM stop it. SIGUSR2 replaces it with the installed program, and its programs keep running. The "
-    "unit `muster-agent` takes its options from OPTIONS= in /etc/default/muster-agent.";
+    "Programs register with the agent and discover each other through it, using Consul's HTTP interface and DNS. With "
+    "--server, the agent is a server agent, which also runs a replica of the registry. Listening on a non-loopback "
+    "address requires --tls or --insecure.\n"
+    "SIGINT and SIGTERM stop the agent. SIGUSR2 restarts it from the installed binary, while its programs keep "
+    "running. The systemd unit `muster-agent` reads its options from OPTIONS= in /etc/default/muster-agent.";
 
-constexpr const char* agent_examples = R"(# To try it:
+constexpr const char* agent_examples = R"(# Try Muster on one machine:
 {program} --dev
 
 # On three servers, with certificates from `muster tls`. Afterwards, run
@@ -24,41 +25,50 @@ constexpr const char* agent_examples = R"(# To try it:
 {program} --join 10.0.0.1,10.0.0.2,10.0.0.3 --tls /etc/muster/tls)";
 
 void add_agent_options(verb_parser& verb, agent_options& to) {
-  verb.add_flag("--dev", to.is_dev, "Run a whole grid on loopback, and keep nothing. Implies --run-programs.");
-  verb.add_flag("--server", to.is_server,
-                "Also run a replica. An empty one waits for a master or for `muster bootstrap`, but without --join it "
-                "creates a grid of its own. Later it starts in the role that it had last.");
+  verb.add_flag(
+      "--dev", to.is_dev,
+      "Run a complete grid on loopback, for development. No data is kept after it exits. Implies --run-programs.");
+  verb.add_flag(
+      "--server", to.is_server,
+      "Also run a replica. With --join, a replica that has no data waits for a master or for `muster bootstrap`. "
+      "Without --join, it bootstraps its own grid. After a restart, the replica resumes its last role.");
   verb.add_value("--join", "HOST,...", to.join,
-                 "The --bind addresses of all server agents, each with `:PORT` if that is not 4061. To join, one that "
-                 "runs is enough: the "
-                 "agent learns the others from it, and remembers them.")
+                 "The --bind addresses of all server agents. Append `:PORT` if the port is not 4061. One running "
+                 "server agent is enough to join: this agent learns the other addresses from it, and remembers them.")
       ->delimiter(',');
   verb.add_value("--etcd", "URL,...", to.etcd,
-                 "With --server: etcd decides which replica is the master, so another takes over by itself.")
+                 "With --server: enable automatic failover, with etcd as the arbiter that decides which replica is the "
+                 "master.")
       ->delimiter(',');
   verb.add_value("--name", "NAME", to.name,
-                 "This machine's name as a node, and as a replica. Default: its certificate's, or its host name.");
+                 "This machine's node name and replica name. Default: the name in its certificate, or its host name.");
   verb.add_value("--bind", "ADDRESS", to.bind,
-                 "The address at which other machines reach this one. Default: the one that leads to --join, or "
-                 "127.0.0.1.");
-  verb.add_value("--client", "ADDRESS", to.client, "Where HTTP and DNS listen. Default: 127.0.0.1.");
+                 "The address at which other machines reach this one. Default: the local address that routes to the "
+                 "--join hosts, or 127.0.0.1.");
+  verb.add_value("--client", "ADDRESS", to.client,
+                 "The address on which the HTTP and DNS servers listen. Default: 127.0.0.1.");
   verb.add_value("--data", "DIR", to.data,
-                 "Where the agent keeps node/ and output/, and with --server registry/ and `admin-token`. Default: "
-                 "~/.local/state/muster-agent, or /var/lib/muster-agent for root.");
-  verb.add_value("--tls", "DIR", to.tls, "This machine's folder from `muster tls certificate`.");
+                 "The data directory. It contains node/ and output/, and on a server agent also registry/ and "
+                 "`admin-token`. Default: ~/.local/state/muster-agent, or /var/lib/muster-agent for root.");
+  verb.add_value("--tls", "DIR", to.tls, "This machine's certificate directory, created by `muster tls certificate`.");
   verb.add_flag("--insecure", to.is_insecure,
-                "Trust everybody on the network, instead of --tls. Beyond loopback, deployments are then refused.");
+                "Run without TLS, and trust everyone on the network. Deployments are then rejected, unless the agent "
+                "listens only on loopback.");
   verb.add_flag("--require-token", to.requires_token,
-                "HTTP callers on this machine need a token too, and --insecure admits none without. DNS stays open.");
+                "Require a token from all HTTP clients, including those on this machine, and even with --insecure. DNS "
+                "queries need no token.");
   verb.add_flag("--run-programs", to.runs_programs,
-                "Run the programs that `muster run` and applications deploy on this machine.");
-  verb.add_value("--services", "DIR", to.services,
-                 "A folder of JSON or HCL files that define services and checks, each of up to 512 KiB.");
-  verb.add_flag("--script-checks", to.runs_scripts, "Let the files of --services define checks that run a script.");
+                "Allow `muster run` and applications to deploy programs on this machine.");
+  verb.add_value(
+      "--services", "DIR", to.services,
+      "A directory of JSON or HCL files that define services and health checks. Each file can be up to 512 KiB.");
+  verb.add_flag("--script-checks", to.runs_scripts,
+                "Allow the files in the --services directory to define checks that run a script.");
   verb.add_value("--zone", "NAME", to.zone,
-                 "The rack or site of this machine. Its callers can ask for the nearest instances.");
-  verb.add_value("--meta", "KEY=VALUE", to.meta, "Metadata of this machine, for `?node-meta`. May be repeated.");
-  verb.add_flag("--print-config", to.prints_config, "Show the properties, and start nothing.");
+                 "The rack or site of this machine. Clients on this machine can then ask for the nearest instances.");
+  verb.add_value("--meta", "KEY=VALUE", to.meta,
+                 "Add metadata to this machine, for filtering with `?node-meta`. May be repeated.");
+  verb.add_flag("--print-config", to.prints_config, "Print the resulting properties, without starting the agent.");
 }
 
 result<void> check_combination(const agent_command_line& line) {
@@ -86,27 +96,26 @@ result<void> check_combination(const agent_command_line& line) {
 
 void declare_agent(verb_parser& verb, agent_command_line& line) {
   verb.description("Run this machine's agent, with or without a replica.");
-  verb.manual = {
-      .description = agent_description,
-      .usage = {"--dev [OPTIONS]", "--server [--join HOST,...] [OPTIONS]", "--join HOST,... [OPTIONS]"},
-      .sections = {{"Ports",
-                    {},
-                    {{"8500", "HTTP and the console, at --client."},
-                     {"8600", "DNS, at --client."},
-                     {"4060", "The locator for this machine's Ice programs, on loopback."},
-                     {"4061", "With --server: Ice clients, at --bind."},
-                     {"4062", "With --server: Ice servers, at --bind."},
-                     {"4063",
-                      "With --server: replicas and agents, at --bind. Give a Glacier2 router on that machine another "
-                      "port."}}},
-                   {"Properties",
-                    "The options only produce properties. Add or replace any with --Name=Value, or in a file named "
-                    "with --Ice.Config=FILE. `muster registry --list-properties` and `muster node --list-properties` "
-                    "describe them."}},
-      .examples = agent_examples,
-      .exit_status = daemon_exit_status};
+  verb.manual = {.description = agent_description,
+                 .usage = {"--dev [OPTIONS]", "--server [--join HOST,...] [OPTIONS]", "--join HOST,... [OPTIONS]"},
+                 .sections = {{"Ports",
+                               {},
+                               {{"8500", "HTTP and the console, on the --client address."},
+                                {"8600", "DNS, on the --client address."},
+                                {"4060", "The locator for this machine's Ice programs, on loopback."},
+                                {"4061", "With --server: Ice clients, on the --bind address."},
+                                {"4062", "With --server: Ice servers, on the --bind address."},
+                                {"4063",
+                                 "With --server: replicas and agents, on the --bind address. A Glacier2 router on the "
+                                 "same machine must use a different port."}}},
+                              {"Properties",
+                               "The options above are shorthand for properties. Set or override any property with "
+                               "--Name=Value, or in a file specified with --Ice.Config=FILE. `muster registry "
+                               "--list-properties` and `muster node --list-properties` describe the properties."}},
+                 .examples = agent_examples,
+                 .exit_status = daemon_exit_status};
   add_agent_options(verb, line.options);
-  add_daemon_options(verb, line, /*registry_heading=*/"To recover a replica");
+  add_daemon_options(verb, line, /*registry_heading=*/"Replica recovery options");
 }
 
 result<agent_command_line> parse_agent_command_line(std::string_view program, std::span<const std::string> arguments) {

@@ -37,8 +37,8 @@ void add_daemon_options(verb_parser& verb, registry_command_line& line, const st
       "Do not warn about settings that allow access without authentication.");
   add_help_and_version_flags(verb);
   verb.add_flag("--readonly", line.start.read_only,
-                "Start the master so that it refuses changes, for example to inspect the data of a promoted replica. "
-                "Slaves do not synchronize with it until it is restarted without this option.")
+                "Start the master in read-only mode, for example to inspect the data of a promoted replica. Slaves do "
+                "not synchronise with it until it is restarted without this option.")
       ->group(registry_heading);
   verb.add_value("--initdb-from-replica", "NAME", line.start.initialise_from_replica,
                  "Replace the database with a copy from the replica NAME (master or slave), and then start. The "
@@ -48,17 +48,17 @@ void add_daemon_options(verb_parser& verb, registry_command_line& line, const st
                 "Start this master even if another replica is master in a higher term or has more acknowledged "
                 "changes. Changes that only the other replicas have are lost.")
       ->group(registry_heading);
-  const std::string background = "To run in the background";
+  const std::string background = "Daemon options";
   verb.add_flag("--daemon", line.daemon.is_enabled,
                 "Run as a daemon. The command exits with 0 when the daemon is ready, or with 1 if the start fails.")
       ->group(background);
-  verb.add_value("--pidfile", "FILE", line.daemon.pid_file, "With --daemon: write the process id into FILE.")
+  verb.add_value("--pidfile", "FILE", line.daemon.pid_file, "With --daemon: write the process id to FILE.")
       ->group(background);
   verb.add_flag("--noclose", line.daemon.keeps_file_descriptors, "With --daemon: leave file descriptors open.")
       ->group(background);
   verb.add_flag("--nochdir", line.daemon.keeps_directory,
                 "With --daemon: stay in the current directory. By default the daemon changes to /, so relative paths "
-                "start there.")
+                "are resolved from there.")
       ->group(background);
 }
 

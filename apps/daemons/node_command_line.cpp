@@ -8,10 +8,10 @@ namespace muster::config {
 namespace {
 
 constexpr const char* node_description =
-    "It starts, watches and stops the servers that applications assign to this machine. It finds the replicas of the "
-    "registry through Ice.Default.Locator or the plug-in IceLocatorDiscovery.\n"
-    "On SIGINT or SIGTERM it stops its servers and exits. SIGUSR2 replaces it with the installed program, and its "
-    "servers keep running. After a crash, the restarted node adopts the servers that still run.";
+    "The node starts, monitors and stops the servers that applications assign to this machine. It finds the replicas "
+    "of the registry through Ice.Default.Locator or the IceLocatorDiscovery plug-in.\n"
+    "On SIGINT or SIGTERM, the node stops its servers and exits. SIGUSR2 restarts it from the installed binary, while "
+    "its servers keep running. After a crash, the restarted node adopts the servers that are still running.";
 
 constexpr const char* node_examples = R"(# A node of a registry with two replicas:
 {program} --IceGrid.Node.Name=node1 --IceGrid.Node.Data=node1 \
@@ -55,23 +55,23 @@ result<deploy_request> read_deploy(std::span<const std::string> words) {
 }  // namespace
 
 void declare_node(verb_parser& verb, node_command_line& line) {
-  verb.description("Run one node, which starts and watches servers.");
+  verb.description("Run one node, which starts and monitors servers.");
   verb.manual = {
       .description = node_description,
       .usage = {"[OPTIONS] [--Name=Value...]"},
       .sections = {{"Properties",
-                    "Give any property of Ice or IceGrid.Node as --Name=Value, or in a file. Name the file with "
-                    "--Ice.Config=FILE or the environment variable ICE_CONFIG. The command line overrides the file. "
-                    "These are required:",
+                    "Set any Ice or IceGrid.Node property with --Name=Value, or in a configuration file. Specify the "
+                    "file with --Ice.Config=FILE or the environment variable ICE_CONFIG. The command line overrides "
+                    "the file. These properties are required:",
                     {{"IceGrid.Node.Name", "The name of this node in descriptors."},
                      {"IceGrid.Node.Data", "The directory of the servers' configuration and data."},
                      {"Ice.Default.Locator",
-                      "The endpoints of the replicas. It is not needed with IceLocatorDiscovery or "
+                      "The endpoints of the replicas. Not required with IceLocatorDiscovery or "
                       "IceGrid.Node.CollocateRegistry=1."}}},
                    {"Files",
                     {},
                     {{"/etc/muster/NAME.conf",
-                      "The configuration of the unit `muster-node@NAME`. The package has an example in "
+                      "The configuration of the systemd unit `muster-node@NAME`. The package has an example in "
                       "/usr/share/doc/muster/examples."},
                      {"/var/lib/muster-node/NAME/",
                       "The unit's working directory. The example keeps the servers' files in data/servers."}}}},

@@ -76,8 +76,8 @@ void add_option_sections(const verb_parser& verb, std::vector<page_section>& sec
   if (connection != sections.end()) {
     connection->entries.push_back(
         {"--Name=Value",
-         "Any property of Ice, such as --Ice.Config=FILE, --IceSSL.CAs=FILE, or "
-         "--IceGridAdmin.AuthenticateUsingSSL=1 to log in with the certificate in IceSSL.CertFile."});
+         "Set any Ice property, such as --Ice.Config=FILE, --IceSSL.CAs=FILE, or --IceGridAdmin.AuthenticateUsingSSL=1 "
+         "to log in with the certificate in IceSSL.CertFile."});
   }
 }
 
@@ -108,7 +108,7 @@ command_page page_of(const verb_parser& verb) {
   }
   const bool is_common = manual.exit_status.empty();
   sections.push_back({.title = "Exit status",
-                      .text = is_common ? "0 success; 1 refused or failed (standard error says why); 2 wrong usage."
+                      .text = is_common ? "0 success; 1 rejected or failed (standard error says why); 2 wrong usage."
                                         : manual.exit_status,
                       .is_common = is_common});
   if (const auto space = page.name.rfind(' '); space != std::string::npos) {

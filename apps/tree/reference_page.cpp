@@ -16,8 +16,9 @@ constexpr std::size_t markdown_columns = 120;
 
 constexpr const char* reference_introduction = R"(# Commands
 
-`muster help COMMAND` and the manual pages, such as `man muster-run`, have this text and further examples. Each option
-is explained once, and *also* links to that place. The usual [exit status](#exit-status) is at the end.
+`muster help COMMAND` and the manual pages, such as `man muster-run`, show this text with more examples. An option
+that several commands share is explained once, and the other commands link to it after "Also". Unless a command lists
+its own exit status, the [common exit status](#exit-status) applies.
 
 The page is generated from the tree of commands in `apps/`. To update it, run
 `MUSTER_REWRITE_EXPECTED=1 ./dev test --filter command_tree`.

@@ -70,15 +70,15 @@ std::string node_help(std::string_view program) {
   return fmt::format(R"(Usage: {} [OPTION]... [--] [WORD]...
 Runs one node of a cluster.
 
-  --name NAME         This node's name, unique in the cluster (default: the host's name with a random suffix).
-  --listen HOST:PORT  Where it listens (default: a free port of loopback, which only this machine reaches).
-  --seed HOST:PORT    A node of the cluster to join; may be repeated. Without one, this node starts a cluster.
-  --seed service:NAME The nodes that the agent on this machine lists under NAME.
-  --guest             Call the cluster through a seed, without being a member. Such a node does not listen.
-  --config FILE       Read settings from this file. The command line wins over it.
+  --name NAME         This node's name, unique in the cluster (default: the host name with a random suffix).
+  --listen HOST:PORT  The address to listen on (default: a free loopback port, reachable only from this machine).
+  --seed HOST:PORT    A node of the cluster to join; may be repeated. Without a seed, this node starts a new cluster.
+  --seed service:NAME Use the nodes that the local agent lists under NAME as seeds.
+  --guest             Connect through a seed without becoming a member. A guest does not listen on a port.
+  --config FILE       Read settings from this file. The command line overrides the file.
   --cluster.http=HOST:PORT
-                      Serve /metrics, /ready, /live and /actors there (default: nowhere).
-  --cluster.KEY=VALUE Any setting of a node, such as --cluster.name=shop. Likewise --IceSSL.KEY=VALUE for TLS.
+                      Serve /metrics, /ready, /live and /actors on this address (default: disabled).
+  --cluster.KEY=VALUE Set any node property, such as --cluster.name=shop. Use --IceSSL.KEY=VALUE for TLS.
   -h, --help          Show this text.
 )",
                      program);

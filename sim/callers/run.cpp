@@ -208,7 +208,7 @@ class callers_run {
     }
   }
 
-  /// The guarantees, "When nodes serve again".
+  /// The guarantees, "Recovery time".
   void check_recovery() {
     nodes_->heal();
     pass(11s);

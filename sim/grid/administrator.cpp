@@ -323,7 +323,7 @@ void administrator::copy_from(const std::string& source, machine& slave) {
 void administrator::note_replaced_database(machine& slave) {
   // The copy gives up what only this replica has.
   slave.disk.database.provenance = provenance::accident;
-  ledger_.note_lost_database(grid_);
+  ledger_.note_lost_database(grid_, slave);
   for (const auto* server : grid_.all) {
     if (server != &slave && server->state() && server->state()->accepts_changes) {
       ledger_.give_up_all_but(server->disk.database.programs);
@@ -385,7 +385,7 @@ void administrator::restore(machine& server) {
   then([this, &server] {
     run_.say(server.name(), "** is restored");
     server.disk.database = restored_from(backups_.front());
-    ledger_.note_lost_database(grid_);
+    ledger_.note_lost_database(grid_, server);
     if (!run_.has_arbiter) ledger_.mandates.at(server.index()) = mandate::force;
     server.start({.force = !run_.has_arbiter});
   });
@@ -419,7 +419,7 @@ void administrator::import(machine& master, bool into_new_directory) {
     stored.term = meta_of(stored).history.terms.current();
     // With a new database, the grid goes on only when the slaves have been told to copy it.
     if (!into_new_directory) ledger_.mandates.at(master.index()) = mandate::force;
-    ledger_.note_lost_database(grid_);
+    ledger_.note_lost_database(grid_, master);
     ledger_.give_up_all_but(stored.programs);
   });
   then([&master] { master.start(); });

@@ -104,7 +104,7 @@ void checker::check_new_master(const machine& master) {
   auto how = std::exchange(ledger_.mandates.at(master.index()), mandate::none);
   const auto& stored = master.disk.database;
   if (how == mandate::force) {
-    // "`--force` gives them up, and the nodes then stop what the new master lacks."
+    // "`--force` discards the changes, and the nodes then stop the programs that the new master lacks."
     auto& forced = grid_.machines[master.index()].disk.database;
     forced.provenance = provenance::grid;
     forced.last_force = run_.now();
@@ -120,6 +120,8 @@ void checker::check_new_master(const machine& master) {
     if (how == mandate::none) {
       return run_.report_violation("master {} has lost the acknowledged change of {}", master.name(), id);
     }
+    // "The check covers only the changes that were made before the command, and only those of the slave's own
+    // database".
     const bool can_ask = how == mandate::promotion && known.wanted <= ledger_.last_version_at_promotion &&
                          known.database == meta_of(stored).history.database;
     if (const auto witness = can_ask ? find_witness(master, id) : ""; !witness.empty()) {
@@ -135,7 +137,7 @@ void checker::check_new_master(const machine& master) {
 std::string checker::find_witness(const machine& master, const std::string& id) const {
   const auto& known = ledger_.programs.at(id);
   for (const auto* one : grid_.agents()) {
-    // "`muster replicas promote` is refused if a replica or a node that answers knows of such changes." A node that
+    // "The promotion is rejected if a replica or a node that answers knows of such changes". A node that
     // refuses this replica does not answer it.
     if (!is_in_contact(*one, master) || master.state()->nodes.complaints.get(one->name()) != nullptr) continue;
     if (one->index() == known.machine && known.is_delivered) return "node " + one->name();
@@ -168,7 +170,7 @@ void checker::start() {
 
 void checker::check_machine(const machine& one) {
   const auto index = one.index();
-  // A command ends with the daemon that got it.
+  // "If the slave restarts after it has stored its promotion, it does not repeat the check".
   if (auto& how = ledger_.mandates.at(index); how == mandate::promotion && !one.has_daemon()) how = mandate::restart;
   has_sound_disk_for_.at(index) = measure("sound disk", {}, index, one.disk.state == disk_state::sound);
   for (const auto* server : grid_.servers()) {
@@ -207,7 +209,7 @@ void checker::check_program(const std::string& id, ledger::entry& known) {
   const bool is_settled = is_applied && one.agent() != nullptr && known.promise != promise::none;
   const auto subject = fmt::format("{} {}", id, known.wanted);
   if (std::min(measure("applied", subject, 0, is_settled), sound_for) >= store_time) known.is_delivered = true;
-  // "A node knows only what it could store."
+  // "A node knows only what it could store on its disk."
   if (one.disk.state != disk_state::sound || known.promise == promise::none) known.is_delivered = false;
 
   // A plain node "waits for a replica that has the server's last change".
@@ -243,7 +245,7 @@ void checker::check_denials(const std::string& id, const ledger::entry& known) {
   for (const auto* server : grid_.servers()) {
     const auto state = runs && !is_broken(*server) ? server->state() : nullptr;
     const bool lacks = state && state->is_serving && version_in(server->disk.database.programs, id) == 0;
-    // "A slave that merely has no master answers from its copy."
+    // "A slave that merely has no master answers from its copy of the database."
     const auto is_its_successor = [&](const machine* master) {
       return is_in_contact(*master, *server) && master->state() && master->state()->accepts_changes &&
              master->state()->term.number > state->term.number && reigns(*master, grid_) &&

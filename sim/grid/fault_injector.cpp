@@ -68,7 +68,7 @@ void fault_injector::retire_machine() {
   run_.say(one.name(), "** is gone for good");
   one.lose_power();
   one.is_retired = true;
-  ledger_.note_lost_database(grid_);
+  ledger_.note_lost_database(grid_, one);
 }
 
 void fault_injector::replace_machine() {
@@ -76,7 +76,7 @@ void fault_injector::replace_machine() {
   cut_power(one);
   run_.say(one.name(), "** is replaced");
   one.disk = {.database = {.provenance = provenance::accident}};
-  ledger_.note_lost_database(grid_);
+  ledger_.note_lost_database(grid_, one);
   ledger_.note_lost_files(one.index(), /*loses_grid=*/true);
   ledger_.mandates.at(one.index()) = mandate::none;
   ++ledger_.drain_commands.at(one.index());
@@ -179,7 +179,7 @@ void fault_injector::spoil_database() {
     stored = *server.snapshot;
     stored.provenance = provenance::snapshot;
   }
-  ledger_.note_lost_database(grid_);
+  ledger_.note_lost_database(grid_, server);
 }
 
 void fault_injector::start_copy_on_spare() {

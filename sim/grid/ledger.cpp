@@ -40,19 +40,21 @@ void ledger::give_up_all_but(const versions& chosen) {
   forgotten.clear();
 }
 
-void ledger::note_lost_database(const site& grid) {
+void ledger::note_lost_database(const site& grid, const machine& server) {
   for (auto& [id, known] : programs) {
-    const auto holds = [&, &name = id, wanted = known.wanted](const machine* server) {
-      const auto& stored = server->disk.database;
-      return !server->is_retired && stored.provenance == provenance::grid && !stored.term.is_none() &&
+    const auto holds = [&, &name = id, wanted = known.wanted](const machine* holder) {
+      const auto& stored = holder->disk.database;
+      return !holder->is_retired && stored.provenance == provenance::grid && !stored.term.is_none() &&
              version_in(stored.programs, name) == wanted;
     };
     if (std::ranges::none_of(grid.servers(), holds)) known.give_up();
   }
-  // Machines "do follow the only server that they know".
+  // Machines "do follow the only replica that they know".
   for (const auto* one : grid.agents()) {
     const auto known = node_protocol::decode_known_grid(one->disk.node.grid.value_or(bytes{}));
-    if (known && known->replicas.size() == 1) note_lost_files(one->index(), /*loses_grid=*/true);
+    if (known && known->replicas.size() == 1 && known->replicas.front().address.name == server.replica_name) {
+      note_lost_files(one->index(), /*loses_grid=*/true);
+    }
   }
   forgotten.clear();
 }

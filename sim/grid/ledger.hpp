@@ -56,8 +56,8 @@ struct ledger {
   void note_acknowledgement(const std::string& application, const copies& wanted, const uuid& database);
   /// The administrator has chosen this data over any other.
   void give_up_all_but(const versions& chosen);
-  /// Call it when a database has been destroyed or replaced.
-  void note_lost_database(const site& grid);
+  /// Call it when the database of `server` has been destroyed or replaced.
+  void note_lost_database(const site& grid, const machine& server);
   /// With `loses_grid`, the node no longer knows whom to believe.
   void note_lost_files(node_index machine, bool loses_grid);
 };

@@ -87,7 +87,7 @@ void workload::begin_procedure() {
   for (const auto* one : grid_.agents()) {
     if (!one->is_retired) continue;
     admin_.forget(*master, *one);
-    ledger_.note_lost_database(grid_);
+    ledger_.note_lost_database(grid_, *one);
   }
   if (run_.is_plain) {
     // The operator takes a master that is only cut off for dead.

@@ -58,7 +58,7 @@ class Debian13Test(unittest.TestCase):
 
     def test_the_readmes_agent_runs_a_program(self):
         self.log_in(TOOLS)
-        self.type(f"cd '{UNPACKED}/share/doc/muster'")
+        self.type(f"cd '{UNPACKED}/share/doc/muster' && mkdir var")
         readme = (SOURCES / "README.md").read_text("utf-8").replace("build/release/bin/", "")
         terminal = re.search(r"(?s)```console\n\$ muster agent --dev.*?```", readme)
         for _, command, lines in steps_of(terminal[0]):

@@ -114,10 +114,10 @@ class RunTest(DevTest):
         locator = f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}:tcp -h 127.0.0.1 -p {first_port + 1}"
         options = ("--data", self.data, "--port", str(first_port))
         with Run(*options) as run:
-            run.wait_ready(4)
+            run.wait_ready(5)
             self.assertIn(f"http://127.0.0.1:{first_port + 20}/ui/", next(line for line in run.lines if line))
             self.assertEqual(run.locators(), [locator])
-            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3", "4"])
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3", "4", "5"])
             self.add_object(locator, "kept")
             for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find_object(port, "kept"))
@@ -126,7 +126,7 @@ class RunTest(DevTest):
             self.assertFalse(is_listening(port))
             self.assertIn("event=stopped", self.read(name, "log").splitlines()[-1])
         with Run(*options) as run:
-            run.wait_ready(4)
+            run.wait_ready(5)
             for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
@@ -134,7 +134,7 @@ class RunTest(DevTest):
     def test_the_suggested_commands_start_the_server_with_and_without_the_master(self):
         first_port = free_ports(32)
         with Run("--data", self.data, "--port", str(first_port)) as run:
-            run.wait_ready(4)
+            run.wait_ready(5)
             self.add_object(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
             old_pid = re.fullmatch(greeting + r"ID .*\nhello-1 +node-1 +active +\1 .*\n(web-. .* active .*\n){2}",
@@ -148,9 +148,18 @@ class RunTest(DevTest):
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_alive(int(new_pid)))
 
+    def test_a_subscriber_and_the_registry_notice_the_suggested_kill_of_a_cluster_node(self):
+        with Run("--data", self.data, "--port", str(free_ports(32))) as run:
+            run.wait_ready(5)
+            self.assertRegex(run.run_suggestion(4), r"(?s)shop-a.*shop-b.*shop-c")
+            run.wait_line(r"^\[shop-a\] .* refs=\[shop-a/user/till\S* shop-b/user/till\S*\] ")
+            command = [MUSTER, "cluster", "members", f"--Ice.Config={self.data}/client.conf"]
+            wait_until(lambda: re.search("shop-c .*unreachable", subprocess.check_output(command, text=True)),
+                       "the registry sees the failure")
+
     def test_a_second_run_on_other_ports_does_not_overwrite_the_files_of_the_first(self):
         with Run("--data", self.data, "--port", str(free_ports(32))) as run:
-            run.wait_ready(4)
+            run.wait_ready(5)
             files = {name: self.read("master", name) for name in ("pid", "registry.conf")}
             second = dev("run", "--data", self.data, "--port", str(free_ports(32)))
             self.assertEqual(second.returncode, 1)
@@ -159,18 +168,18 @@ class RunTest(DevTest):
 
     def test_the_grid_does_not_outlive_a_killed_script(self):
         with Run("--data", self.data, "--port", str(free_ports(32))) as run:
-            run.wait_ready(4)
-            pids = [int(self.read(name, "pid")) for name in ("master", "slave-1", "node-1")]
+            run.wait_ready(5)
+            pids = [int(self.read(name, "pid")) for name in ("master", "slave-1", "node-1", "shop-a")]
             run.process.kill()
             wait_until(lambda: not any(map(is_alive, pids)), "the replicas and the node have exited")
 
     def test_with_one_replica_the_suggestions_mention_no_slave(self):
         first_port = free_ports(32)
         with Run("--replicas", "1", "--data", self.data, "--port", str(first_port)) as run:
-            run.wait_ready(4)
+            run.wait_ready(5)
             self.assertEqual(run.locators(), [f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}"])
-            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3", "4"])
-            self.assertFalse([line for line in run.lines if "slave" in line or "kill" in line])
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3", "4", "5"])
+            self.assertFalse([line for line in run.lines if "slave" in line or "Kill the master" in line])
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_listening(first_port))
 

@@ -62,9 +62,11 @@ class TerminalsTest(unittest.TestCase):
 class FiguresTest(unittest.TestCase):
     def test_the_readmes_ratios_are_those_of_the_page_on_performance(self):
         page = (SOURCES / "docs/internals/performance.md").read_text("utf-8")
-        rows = (r"locate a well-known object \| 1/s", r"change, no slave, 1 in flight \| 1/s",
-                r"change, no slave, 16 in flight \| 1/s", "reads through the agent, per second")
-        ratios = [re.search(rf"\| {row} \| [\d,]+ \| [\d,]+ \| ([\d.]+) \|", page)[1] for row in rows]
+        rows = ("round trips per second", "latency of a message whose sender stays busy, p50",
+                r"locate a well-known object \| 1/s", r"change, no slave, 1 in flight \| 1/s",
+                r"change, no slave, 16 in flight \| 1/s", r"idle registry: resident memory \| MiB",
+                "reads through the agent, per second")
+        ratios = [re.search(rf"\| {row} \|[^|]+\|[^|]+\| ([\d.]+) \|", page)[1] for row in rows]
         self.assertEqual(re.findall(r"\| ([\d.]+) times", README), [f"{float(ratio):.1f}" for ratio in ratios])
 
 

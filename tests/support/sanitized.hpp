@@ -1,7 +1,9 @@
 #pragma once
 
-// clang and GCC report their sanitizers in different ways.
-#ifdef __clang__
+// clang and GCC report their sanitizers in different ways. A build for coverage is as slow as theirs.
+#ifdef MUSTER_COVERAGE
+#define MUSTER_SANITIZED true
+#elif defined(__clang__)
 #define MUSTER_SANITIZED (__has_feature(address_sanitizer) || __has_feature(thread_sanitizer))
 #if __has_feature(thread_sanitizer)
 #define MUSTER_THREADS_SANITIZED

@@ -24,6 +24,7 @@ write_replica_config() { # write_replica_config NAME PORT
     echo "Muster.Registry.Http.Anonymous=register"
     echo "Muster.Registry.Dns.Endpoint=127.0.0.1:$((port + dns_offset))"
     echo "Ice.Default.Locator=$locator"
+    print_cluster_properties
     [ -z "$failover" ] || print_arbiter_properties
   } >"$folder/registry.conf"
 }
@@ -95,12 +96,14 @@ run_registry() { # run_registry REPLICAS PORT
     locator+=":tcp -h 127.0.0.1 -p $((port + i))"
     for offset in 0 $http_offset $dns_offset; do need_free_port $((port + i + offset)); done
   done
+  choose_actor_ports "$port"
 
   [ -n "${MUSTER_BIN:-}" ] || setup build run
   programs
   lock_data
 
   stop_all_on_exit
+  start_actor_nodes
   [ -z "$failover" ] || start_etcd $((port + 10))
   for ((i = 0; i < replicas; ++i)); do
     name=${names[i]}
@@ -117,8 +120,10 @@ run_registry() { # run_registry REPLICAS PORT
     "user=$(id -un)" >/dev/null || die "cannot deploy examples/grid/hello.xml"
   "$muster" run web --Ice.Config="$data/client.conf" --copies 2 --check /health --as "$(id -un)" -- \
     examples/web --port '{port}' >/dev/null || die "cannot run examples/web"
+  wait_until_ready "${actor_nodes[0]}" are_actors_listed
   echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (to change things, log in with any name)"
-  for name in "${names[@]}" node-1; do follow_log "$name"; done
+  ((replicas == 1)) || echo "Each replica serves it, for example at http://127.0.0.1:$((ports[-1] + http_offset))/ui/"
+  for name in "${names[@]}" node-1 "${actor_nodes[0]}"; do follow_log "$name"; done
   if [ -n "$failover" ]; then
     print_failover_things_to_try
     keep_replicas_running "${names[@]}"
@@ -151,7 +156,7 @@ The grid runs ($* node-1; data, configurations and logs: $data). Give this to yo
 
 Ice.Default.Locator=$locator
 
-Four things to try, in another terminal:
+Five things to try, in another terminal:
   1. Call the Ice example. The node starts its server on demand:
        $client
        $tool servers list $login
@@ -160,7 +165,11 @@ Four things to try, in another terminal:
        $curl 'http://127.0.0.1:$((last_port + http_offset))/v1/health/service/HelloGroup?passing'
        $dig HelloGroup.service.consul SRV
        $curl 127.0.0.1:\$($dig web.service.consul SRV | awk 'NR == 1 { print \$3 }')
-  4. Press Ctrl-C here and start again with the same command. Your data is still there; only the two examples are
+  4. Three cluster nodes offer the key "checkout". Find their actors, and kill one of the nodes:
+       ICE_CONFIG= $tool receptionist find checkout --seed 127.0.0.1:${actor_ports[0]}
+       kill -9 ${pid_of[${actor_nodes[-1]}]}
+     A subscriber prints its new listing here, and the console's Cluster page shows that node as unreachable.
+  5. Press Ctrl-C here and start again with the same command. Your data is still there; only the two examples are
      deployed anew.
 
 TXT

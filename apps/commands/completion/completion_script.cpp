@@ -44,7 +44,7 @@ compdef _muster muster
 )sh";
 
 void add_shell(verb_parser& completion, const std::string& shell, const char* text, show_text& script) {
-  auto& verb = completion.add_verb(shell, fmt::format("Print the script for {}.", shell));
+  auto& verb = completion.add_verb(shell, fmt::format("Print the completion script for {}.", shell));
   verb.manual = {.usage = {""}, .examples = "source <({program})"};
   verb.values_for<show_text>(script).text = text;
 }
@@ -52,10 +52,11 @@ void add_shell(verb_parser& completion, const std::string& shell, const char* te
 }  // namespace
 
 void declare_completion(verb_parser& completion, show_text& script) {
-  completion.alias("completions")->description("Print the script that completes these commands in a shell.");
+  completion.alias("completions")->description("Print a shell completion script.");
   completion.manual.description =
-      "The package installs both scripts. They complete verbs, options, and the names of servers, nodes, applications "
-      "and the like. The names come from the grid that the command would ask, if it answers within 2 seconds.";
+      "The package installs the scripts for both bash and zsh. They complete verbs, options, and names such as those "
+      "of servers, nodes and applications. Names are fetched from the grid that the command would connect to, if it "
+      "responds within 2 seconds.";
   add_shell(completion, "bash", bash_completion, script);
   add_shell(completion, "zsh", zsh_completion, script);
 }

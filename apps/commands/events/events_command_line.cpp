@@ -45,10 +45,11 @@ result<void> read_since(std::string_view text, events_command_line& line) {
 
 void declare_events(verb_parser& verb, events_command_line& line) {
   verb.alias("event")->description("Show who changed what, and when.");
-  verb.manual = {.description =
-                     "Each replica has its own event log. The command merges the logs of all running replicas, and "
-                     "names those that it cannot read. With --replica or a database directory, it shows only that log.",
-                 .examples = R"({program} --since 2h
+  verb.manual = {
+      .description =
+          "Each replica has its own event log. The command merges the logs of all running replicas, and reports any "
+          "that it cannot read. With --replica or a database directory, it shows only that replica's log.",
+      .examples = R"({program} --since 2h
 {program} /var/lib/muster/master/db
 {program} --Ice.Config=/etc/muster/master.conf --follow --json
 {program} --locator 'MusterGrid/Locator:tcp -h host -p 4061' -r Slave1)"};
@@ -59,8 +60,8 @@ void declare_events(verb_parser& verb, events_command_line& line) {
       ->required(false);
   verb.add_flag("-f,--follow", line.follows, "Keep running, and show new events.");
   verb.add_value("--since", "WHEN", since,
-                 "Show only newer events. WHEN is an age such as 2h or 7d, or a time in UTC such as 2026-01-31 or "
-                 "2026-01-31T14:30. Default: all events.");
+                 "Show only the events since WHEN, which is an age such as 2h or 7d, or a time in UTC such as "
+                 "2026-01-31 or 2026-01-31T14:30. Default: all events.");
   add_json_option(verb, line.writes_json, "Write one JSON object per line.");
   add_connection_options(verb, login);
   verb.accept_properties(line.properties);

@@ -19,11 +19,11 @@ struct operate_noun {
 constexpr auto operate_nouns = std::to_array<operate_noun>({
     {"servers", "server", "List, start, stop and restart servers; read their logs."},
     {"nodes", "", "List, drain, resume and revoke nodes.",
-     "The verbs also work after `muster node`, which without one runs a node."},
-    {"replicas", "replica", "List, promote, rejoin and forget replicas; pause takeover."},
-    {"backup", "backups", "Save the data of a running grid, and restore it."},
+     "These verbs also work with `muster node`. Without a verb, `muster node` runs a node."},
+    {"replicas", "replica", "List, promote, rejoin and forget replicas; pause failover."},
+    {"backup", "backups", "Back up and restore a running grid."},
     {"services", "service", "List, watch, register and deregister services."},
-    {"cluster", "clusters", "List the members, keys and singletons of the joined cluster."},
+    {"cluster", "clusters", "List the members, keys and singletons of an actor cluster."},
     {"token", "tokens", "Create, list and remove bearer tokens."},
 });
 
@@ -38,68 +38,73 @@ struct operate_row {
 
 constexpr auto operate_rows = std::to_array<operate_row>({
     {"status", "", "Show the grid's problems, replicas, nodes and servers.", "--watch",
-     "It shows the problems first, and then any rollout."},
-    {"bootstrap", "", "Create a new grid from server agents that are all empty.", "--json",
-     "Run it once, on the machine of any server agent, as root or as the agent's user. That server becomes the master, "
-     "and writes the first token to `admin-token` in its data directory. The command is refused if any server has "
-     "data. If all servers have lost their data, restore a backup instead, because a new grid stops the programs of "
-     "the former one."},
+     "Problems are listed first, followed by any rollouts."},
+    {"bootstrap", "", "Bootstrap a new grid from server agents that have no data.", "--json",
+     "Run this command once, on the machine of any server agent, as root or as the agent's user. That agent becomes "
+     "the master, and writes the first token to `admin-token` in its data directory. The command fails if any server "
+     "agent already has data.\n"
+     "If all server agents have lost their data, restore a backup instead, because bootstrapping a new grid stops the "
+     "programs of the previous grid."},
     {"logs", "", "Show the output of all copies of a program.", "web -f",
-     "With --follow it also shows the copies that start later.", "log"},
+     "With --follow, the output includes copies that start later.", "log"},
     {"servers", "list", "List servers with their state, uptime, restarts and last failure.", "--node node1"},
-    {"servers", "describe", "Show all that is known about servers.", "shop-1"},
+    {"servers", "describe", "Show detailed information about servers.", "shop-1"},
     {"servers", "start", "Start servers, and wait until they are active.", "'shop-*'"},
-    {"servers", "stop", "Stop servers, and wait until they have ended.", "--app Shop",
-     "Disable them first to keep them from starting again."},
-    {"servers", "restart", "Withdraw, restart and check one server at a time.", "--group Tills",
-     "It is a rollout, so it goes on if you interrupt the command. It ends at the first failure, or with `muster app "
-     "undo`."},
-    {"servers", "enable", "Let servers start, and let clients find them.", "shop-1"},
-    {"servers", "disable", "Keep servers from starting, and hide them from clients.", "shop-1"},
+    {"servers", "stop", "Stop servers, and wait until they have exited.", "--app Shop",
+     "To prevent the servers from starting again, run `muster servers disable` first."},
+    {"servers", "restart", "Restart servers one at a time (a rolling restart).", "--group Tills",
+     "Each server is withdrawn from discovery, restarted and checked before the next. The restart is a rollout, so it "
+     "continues if you interrupt the command. It stops at the first failure. To cancel it, run `muster app undo`."},
+    {"servers", "enable", "Allow servers to start, and make them visible to clients.", "shop-1"},
+    {"servers", "disable", "Prevent servers from starting, and hide them from clients.", "shop-1"},
     {"servers", "signal", "Send a signal to servers.", "shop-1 SIGHUP"},
     {"servers", "logs", "Show the output of servers.", "--group Tills -f", "", "log"},
     {"nodes", "list", "List the nodes.", "--json"},
-    {"nodes", "describe", "Show all that is known about a node.", "node1"},
-    {"nodes", "drain", "Withdraw a node's adapters, wait, and stop its servers.", "node1 --delay 30s",
-     "It returns when no server runs. The node carries on if you interrupt the command, and stays drained across "
-     "restarts."},
-    {"nodes", "resume", "Let a drained node run its servers again.", "node1"},
-    {"nodes", "forget", "Make the grid stop missing an agent that is gone for good.", "web7"},
-    {"nodes", "revoke", "End all certificates that were made for a machine until now.", "web7",
-     "Replicas and agents close their connections, and refuse new ones. It names the programs whose secrets the "
-     "machine has had. This cannot be undone, but a new certificate for the name works. The master cannot be revoked."},
-    {"nodes", "leave", "Make a stopped node or agent of this machine forget its grid.", "/var/lib/muster-agent",
-     "It can then join another grid."},
+    {"nodes", "describe", "Show detailed information about a node.", "node1"},
+    {"nodes", "drain", "Withdraw a node's adapters from discovery, wait, then stop its servers.", "node1 --delay 30s",
+     "The command returns when all of the node's servers have stopped. Draining continues if you interrupt the "
+     "command, and the node stays drained across restarts."},
+    {"nodes", "resume", "Allow a drained node to run its servers again.", "node1"},
+    {"nodes", "forget", "Stop reporting a permanently removed agent as missing.", "web7"},
+    {"nodes", "revoke", "Revoke all certificates issued to a machine so far.", "web7",
+     "Replicas and agents close their connections with the machine, and reject new connections that use a revoked "
+     "certificate. The command lists the programs whose secrets the machine has received.\n"
+     "A revocation cannot be undone, but you can issue a new certificate for the same name. You cannot revoke the "
+     "master's certificates."},
+    {"nodes", "leave", "Detach a stopped node or agent on this machine from its grid.", "/var/lib/muster-agent",
+     "The node or agent can then join another grid."},
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
-    {"replicas", "promote", "Make a replica the master.", "Slave1",
-     "A running master hands over, and a dead one is replaced."},
-    {"replicas", "rejoin", "Make a replica save its data, and copy the master's.", "Slave2",
-     "It is for a replica that is refused, or whose data differs. No process restarts. The replica keeps its former "
-     "data as a backup beside its database."},
-    {"replicas", "pause", "With an arbiter: let no slave take over by itself.", "--json"},
-    {"replicas", "resume", "Let slaves take over again.", "--json"},
-    {"replicas", "forget", "Make the master forget a slave that is retired for good.", "Slave2"},
-    {"backup", "save", "Fetch the master's data, and verify it.", "/backup/2026-01-31",
-     "`muster db restore` reads the result too. A backup holds the --env values of all stored versions."},
-    {"backup", "restore", "Change the running grid to what a backup has.", "/backup/2026-01-31 --dry-run",
-     "It restores applications, well-known objects and external nodes. Tokens, revocations and what programs have "
-     "registered stay. If it is interrupted, repeat it."},
-    {"services", "list", "List the services of all sources, with the health of their instances.", "--tag http"},
-    {"services", "describe", "Show a service's instances, with their checks and their history.", "web"},
-    {"services", "watch", "Show all services, or the instances of one, and then each change.", "web"},
+    {"replicas", "promote", "Promote a replica to master.", "Slave1",
+     "If the current master is running, it hands over its role (a switchover). If it is down, the replica replaces it "
+     "(a manual failover)."},
+    {"replicas", "rejoin", "Back up a replica's data, and replace it with the master's.", "Slave2",
+     "Use this command when the master rejects a replica, or when a replica's data differs from the master's. No "
+     "process restarts. The replica keeps its previous data as a backup next to its database."},
+    {"replicas", "pause", "Pause automatic failover in a grid with an arbiter.", "--json"},
+    {"replicas", "resume", "Resume automatic failover.", "--json"},
+    {"replicas", "forget", "Make the master forget a permanently removed slave.", "Slave2"},
+    {"backup", "save", "Download a backup of the master's data, and verify it.", "/backup/2026-01-31",
+     "You can restore the backup with `muster backup restore` or `muster db restore`. It contains the --env values of "
+     "all stored versions, which may include secrets."},
+    {"backup", "restore", "Restore a backup into the running grid.", "/backup/2026-01-31 --dry-run",
+     "The command restores applications, well-known objects and external nodes. It does not change tokens, revocations "
+     "or the registrations made by programs. If it is interrupted, run it again."},
+    {"services", "list", "List services from all sources, with the health of their instances.", "--tag http"},
+    {"services", "describe", "Show a service's instances, with their health checks and history.", "web"},
+    {"services", "watch", "Watch all services, or the instances of one service, for changes.", "web"},
     {"services", "register", "Register an instance of a service.", "web --id web-1 --port 8080 --tcp localhost:8080",
-     "It may have one check: --ttl, --http or --tcp."},
+     "The instance can have one health check: --ttl, --http or --tcp."},
     {"services", "deregister", "Remove a registered instance.", "web-1"},
-    {"services", "maintenance", "Take a registered instance out of service, or put it back.",
+    {"services", "maintenance", "Start or end maintenance, which takes a registered instance out of service.",
      "web-1 --reason 'new disk'"},
-    {"cluster", "members", "List the members of the cluster of actors that the registry has joined.", "--json", "",
+    {"cluster", "members", "List the members of the actor cluster that the registry has joined.", "--json", "",
      "member"},
-    {"cluster", "keys", "List the cluster's keys, with the nodes of their actors.", "--json", "", "key"},
-    {"cluster", "singletons", "List where the cluster's singletons run.", "--json", "", "singleton"},
+    {"cluster", "keys", "List the cluster's keys, and the nodes on which their actors run.", "--json", "", "key"},
+    {"cluster", "singletons", "List the cluster's singletons, and where they run.", "--json", "", "singleton"},
     {"token", "create", "Print a new bearer token, and store its hash in the grid's database.",
-     "deployer --right admin", "The token is shown only this once. A grid holds up to 1000 tokens."},
+     "deployer --right admin", "The token is shown only once. A grid can have up to 1000 tokens."},
     {"token", "list", "List the tokens in the database.", "--json"},
-    {"token", "remove", "Revoke a token of the database.", "deployer"},
+    {"token", "remove", "Revoke a token that is stored in the database.", "deployer"},
 });
 
 /// Adds an option that becomes the route's parameter with the option's long name.
@@ -126,58 +131,63 @@ void add_switch(CLI::App& parser, operate_command_line::pairs& to, const std::st
 void add_log_options(verb_parser& parser, operate_command_line& line) {
   parser.add_flag("-f,--follow", line.follows, "Keep running, and show new lines.");
   add_parameter(parser, line.parameters, "-n,--lines", "N",
-                "Begin with the last N lines, up to 1000000, or with all for -1. Default: 100.");
+                "Start with the last N lines, up to 1000000. Use -1 for all lines. Default: 100.");
   add_parameter(parser, line.parameters, "--file", "LOG",
-                "`stdout`, `stderr`, or the path of a <log> of the server. Default: the first two.");
+                "The log to show: `stdout`, `stderr`, or the path of one of the server's <log> elements. Default: both "
+                "`stdout` and `stderr`.");
   parser
-      .add_flag("-t,--timestamps", line.shows_times,
-                "Begin each line of a program without Ice with the time at which its node has read it.")
+      .add_flag(
+          "-t,--timestamps", line.shows_times,
+          "Prefix each line with the time at which the node read it. Applies only to programs that do not use Ice.")
       ->excludes("--file");
 }
 
 void add_server_options(verb_parser& parser, const operate_row& row, operate_command_line& line,
                         std::vector<std::string>& words) {
   const bool signals = row.verb == "signal";
-  const auto text = fmt::format("Ids, or up to 32 patterns such as `'shop-*'`{}. One that matches nothing is an error.",
-                                signals ? ", and last the signal" : "");
+  const auto text = fmt::format(
+      "Server ids, or up to 32 patterns such as `'shop-*'`{}. An id or pattern that matches no server is an error.",
+      signals ? ", followed by the signal" : "");
   parser.add_option("SERVER", words, text)->type_name(signals ? "[SERVER...] SIGNAL" : "");
-  add_parameter(parser, line.selection, "--node", "NODE", "Only the servers of this node.");
-  add_parameter(parser, line.selection, "--app", "APP", "Only those of this application.");
-  add_parameter(parser, line.selection, "--group", "GROUP",
-                "Only the members of this replica group, or else of this deployed service.");
+  add_parameter(parser, line.selection, "--node", "NODE", "Select only the servers on this node.");
+  add_parameter(parser, line.selection, "--app", "APP", "Select only the servers of this application.");
+  add_parameter(
+      parser, line.selection, "--group", "GROUP",
+      "Select only the members of this replica group. If there is no such group, GROUP names a deployed service.");
   if (row.verb == "restart") {
     add_parameter(parser, line.parameters, "--delay", "TIME",
-                  "How long a withdrawn member still runs, up to 24h. Default: 1s.")
+                  "How long a server keeps running after it is withdrawn from discovery, up to 24h. Default: 1s.")
         ->check(check_delay);
     add_parameter(parser, line.parameters, "--stable", "TIME",
-                  "How long each server must keep passing before the restart goes on, up to 24h. Default: 0s.")
+                  "How long each server must keep passing its health checks before the restart continues, up to 24h. "
+                  "Default: 0s.")
         ->check(check_delay);
-    add_switch(parser, line.parameters, "--allow-down", "Leave out the nodes that are down, or whose disks fail.");
+    add_switch(parser, line.parameters, "--allow-down", "Skip nodes that are down or have a failing disk.");
   }
   if (row.verb == "logs") add_log_options(parser, line);
 }
 
 void add_registration_options(verb_parser& parser, operate_command_line::pairs& to) {
-  add_parameter(parser, to, "--port", "PORT", "Where the instance answers, from 0 to 65535.")->required();
-  add_parameter(parser, to, "--address", "HOST", "Its address. Default: that of this machine.");
+  add_parameter(parser, to, "--port", "PORT", "The instance's port, from 0 to 65535.")->required();
+  add_parameter(parser, to, "--address", "HOST", "The instance's address. Default: this machine's address.");
   add_parameter(parser, to, "--id", "ID",
-                "At an agent, the id counts only on that machine. At a standalone replica it is unique in the "
-                "grid. Default: the service's name.");
-  add_parameters(parser, to, "--tag", "TAG", "A tag. May be repeated.");
-  add_parameters(parser, to, "--meta", "KEY=VALUE", "Metadata. May be repeated.");
+                "The instance's id. When you register with an agent, it must be unique only on that machine. With a "
+                "standalone replica, it must be unique in the grid. Default: the service's name.");
+  add_parameters(parser, to, "--tag", "TAG", "Add a tag to the instance. May be repeated.");
+  add_parameters(parser, to, "--meta", "KEY=VALUE", "Add metadata to the instance. May be repeated.");
   add_parameter(parser, to, "--ttl", "TIME",
-                "The instance fails unless you repeat the command within this time, from 100ms to 24h.");
-  add_parameter(parser, to, "--http", "URL", "It passes while this URL gives a status of 2xx.");
-  add_parameter(parser, to, "--tcp", "HOST:PORT", "It passes while this port accepts connections.");
+                "Add a TTL check, which fails unless you run the command again within this time, from 100ms to 24h.");
+  add_parameter(parser, to, "--http", "URL", "Add an HTTP check, which passes while this URL returns a 2xx status.");
+  add_parameter(parser, to, "--tcp", "HOST:PORT", "Add a TCP check, which passes while this port accepts connections.");
   add_parameter(parser, to, "--interval", "TIME",
-                "The time between the checks of --http or --tcp, from 100ms to 24h. Default: 10s.");
+                "The interval between --http or --tcp checks, from 100ms to 24h. Default: 10s.");
   add_parameter(parser, to, "--remove-after", "TIME",
-                "Remove the instance when its check has failed for this time, up to 24h. Default: never.");
+                "Deregister the instance after its check has been failing for this long, up to 24h. Default: never.");
 }
 
 void add_service_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
   if (row.verb == "list") {
-    add_parameters(parser, line.selection, "--tag", "TAG", "Only services with this tag. May be repeated.");
+    add_parameters(parser, line.selection, "--tag", "TAG", "List only services with this tag. May be repeated.");
   } else if (row.verb == "deregister" || row.verb == "maintenance") {
     parser.add_operand("INSTANCE", line.name, "The instance's id.");
   } else {
@@ -185,29 +195,29 @@ void add_service_options(verb_parser& parser, const operate_row& row, operate_co
   }
   if (row.verb == "register") add_registration_options(parser, line.parameters);
   if (row.verb == "maintenance") {
-    add_parameter(parser, line.parameters, "--reason", "TEXT", "Why it is out of service.");
-    add_switch(parser, line.parameters, "--end", "End the maintenance.");
+    add_parameter(parser, line.parameters, "--reason", "TEXT", "The reason for the maintenance.");
+    add_switch(parser, line.parameters, "--end", "End the maintenance, and return the instance to service.");
   }
 }
 
 void add_node_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
   if (row.verb == "leave") {
-    parser.add_operand("DIR", line.name, "IceGrid.Node.Data, or an agent's --data.");
+    parser.add_operand("DIR", line.name, "The data directory: a node's IceGrid.Node.Data, or an agent's --data.");
   } else if (row.verb != "list") {
     parser.add_operand("NODE", line.name, "The node's name.");
   }
   if (row.verb == "revoke") {
-    add_parameter(
-        parser, line.parameters, "--until", "MS",
-        "Revoke up to this time instead, in milliseconds since 1970. The problem revocation_missing names it.");
+    add_parameter(parser, line.parameters, "--until", "MS",
+                  "Revoke the certificates issued up to this time instead of up to now, in milliseconds since 1970. "
+                  "The problem revocation_missing reports the value to use.");
   }
   if (row.verb != "drain") return;
   add_parameter(parser, line.parameters, "--delay", "TIME",
-                "How long clients may still call, up to 24h. Set it to their Ice.Default.LocatorCacheTimeout if they "
-                "should turn away first. Default: 5s.")
+                "How long to wait before stopping the servers, up to 24h. Set this to the clients' "
+                "Ice.Default.LocatorCacheTimeout so that they switch to other servers first. Default: 5s.")
       ->check(check_delay);
   add_switch(parser, line.parameters, "--force",
-             "Drain it even if a replica group or a deployed service is left without a member.");
+             "Drain the node even if this leaves a replica group or a deployed service with no members.");
 }
 
 void add_replica_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
@@ -216,26 +226,30 @@ void add_replica_options(verb_parser& parser, const operate_row& row, operate_co
   }
   if (row.verb != "promote") return;
   add_switch(parser, line.parameters, "--force",
-             "Replace a dead master even if another replica or a node knows of changes that are then lost.");
+             "Replace a failed master even if another replica or a node knows of changes that REPLICA does not have. "
+             "Those changes are lost.");
 }
 
 void add_backup_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
   if (row.verb == "save") {
     parser.add_operand("DIR", line.name, "The directory for the backup. It must be new or empty.");
-    return add_switch(parser, line.parameters, "--stale", "Without a master, take the data of any replica.");
+    return add_switch(parser, line.parameters, "--stale",
+                      "If there is no master, back up any replica. Its data may be stale.");
   }
-  parser.add_operand("DIR", line.name, "A backup of `muster backup save` or `muster db backup`.");
+  parser.add_operand("DIR", line.name, "A backup directory created by `muster backup save` or `muster db backup`.");
   add_parameter(parser, line.parameters, "--app", "APP", "Restore only this application.");
   add_switch(parser, line.parameters, "--allow-down", "Also deploy servers on nodes that are down or drained.");
-  add_switch(parser, line.parameters, "--dry-run", "Only say what differs.");
-  add_switch(parser, line.parameters, "--force", "Also remove what the backup lacks. That erases the data of servers.");
+  add_switch(parser, line.parameters, "--dry-run", "Show the differences, without changing anything.");
+  add_switch(parser, line.parameters, "--force",
+             "Also remove anything that is not in the backup. Removing a server deletes its data.");
 }
 
 void add_token_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
   if (row.verb == "remove") parser.add_operand("TOKEN", line.name, "The token's name, not its secret.");
   if (row.verb != "create") return;
-  parser.add_operand("NAME", line.name, "The user that the event log names.");
-  add_parameter(parser, line.parameters, "--right", "RIGHT", "read, register or admin. Default: read.")
+  parser.add_operand("NAME", line.name, "The token's name, which appears as the user in the event log.");
+  add_parameter(parser, line.parameters, "--right", "RIGHT",
+                "The token's access level: `read`, `register` or `admin`. Default: `read`.")
       ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
 }
 
@@ -265,7 +279,8 @@ void declare_operate_verb(verb_parser& parser, const operate_row& row, operate_c
     parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
   }
   if (row.noun == "bootstrap") {
-    add_switch(parser, line.parameters, "--force", "Go ahead even if a server of --join does not answer.");
+    add_switch(parser, line.parameters, "--force",
+               "Bootstrap even if a server agent listed in --join does not respond.");
   }
   if (row.noun == "logs") {
     parser.add_operand("NAME", line.name, "An application, a deployed service, a replica group or a server.")

@@ -22,11 +22,11 @@ result<void> check_ping_locator(const std::string& locator) {
 }  // namespace
 
 void declare_ping(verb_parser& verb, ping_command& parsed) {
-  verb.description("Ask whether the replicas answer.");
+  verb.description("Check whether the replicas respond.");
   verb.manual = {.description =
-                     "It checks for each endpoint of a locator whether a replica answers locate requests there, and "
-                     "shows the replica's name or the reason for the failure. Like other Ice clients, it accepts "
-                     "Ice's properties, such as --Ice.Config=FILE, or --IceSSL.CAs=FILE for ssl.",
+                     "For each endpoint of a locator, the command checks whether a replica answers locate requests, "
+                     "and shows the replica's name or the reason for the failure. Like other Ice clients, it accepts "
+                     "Ice properties, such as --Ice.Config=FILE, or --IceSSL.CAs=FILE for ssl endpoints.",
                  .examples = R"({program} --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
 {program} --Ice.Config=client.conf --timeout 2s
 {program} --locator 'MusterGrid/Locator:ssl -h host -p 4061' \
@@ -36,11 +36,12 @@ void declare_ping(verb_parser& verb, ping_command& parsed) {
                      "answer\"), or a property is invalid; 2 wrong usage."};
   auto& out = verb.keep<ping_replica>();
   auto& seconds = verb.keep<double>(5.0);
-  verb.add_value("--locator", "PROXY", out.locator,
-                 "The locator, with its endpoints. Default: Ice.Default.Locator, or what the agent says.");
+  verb.add_value(
+      "--locator", "PROXY", out.locator,
+      "The locator, with its endpoints. Default: Ice.Default.Locator, or the locator that the agent reports.");
   add_agent_option(verb, out.properties);
   verb.add_value("--timeout", "TIME", seconds,
-                 "How long to wait for an answer, from 1ms to 1h. A bare number means seconds. Default: 5s.")
+                 "How long to wait for a response, from 1ms to 1h. A number without a unit means seconds. Default: 5s.")
       ->transform(time_as_number_of(std::chrono::seconds{1}))
       ->check(number_from_to(0.001, 3600.0, "expected a time from 1ms to 1h, such as 2s"));
   add_json_option(verb, out.writes_json);

@@ -22,7 +22,7 @@ send printer "hello, printers"
 
 page_section console_commands_section() {
   return {"Commands",
-          "Write one on each line. Put words with spaces in double quotes.",
+          "Enter one command per line. Put arguments that contain spaces in double quotes.",
           {{"register KEY NAME [--keep]",
             "Register the actor NAME under KEY, and create it if necessary. With --keep the registration remains after "
             "the actor has stopped."},
@@ -30,7 +30,7 @@ page_section console_commands_section() {
            {"stop NAME", "Stop the actor."},
            {"find KEY", "Show the registered actors once."},
            {"subscribe KEY [NAME]",
-            "Show the registered actors now and after each change. With NAME, that actor subscribes."},
+            "Show the registered actors now and after each change. With NAME, the actor NAME is the subscriber."},
            {"unsubscribe KEY [NAME]", "End the subscription."},
            {"send KEY TEXT", "Send TEXT to all reachable actors under KEY that accept the message type `muster.echo`."},
            {"watch KEY", "Report when any of the currently registered actors stops."},
@@ -48,8 +48,8 @@ verb_parser& add_query(verb_parser& command, receptionist_command_line& line,
   verb_parser& verb = command.add_verb(name, std::move(summary));
   verb.manual = {
       .description =
-          "It asks as a guest, so it joins no cluster and opens no port. Give the cluster's name and TLS as "
-          "properties, such as --cluster.name=shop.",
+          "The command connects as a guest: it does not join the cluster or listen on a port. Pass the cluster's name "
+          "and TLS settings as properties, such as --cluster.name=shop.",
       .examples = std::move(example),
       .exit_status =
           "0 the answer is complete, even if it is empty; 1 otherwise. One line on standard error says why."};
@@ -57,7 +57,7 @@ verb_parser& add_query(verb_parser& command, receptionist_command_line& line,
                  "A member of the cluster, as HOST:PORT, or service:NAME. May be repeated.");
   verb.add_value("--config", "FILE", line.file, "A configuration file, such as that of a member.");
   verb.add_value("--timeout", "TIME", line.timeout,
-                 "Keep trying for this long, up to 24h. Default: 5s, or until all seeds have refused.")
+                 "Retry for this long, up to 24h. Default: 5s, or until all seeds have refused the connection.")
       ->check(check_delay);
   add_json_option(verb, line.writes_json, "Write one JSON object.");
   verb.accept_properties(line.properties);
@@ -70,14 +70,14 @@ verb_parser& add_query(verb_parser& command, receptionist_command_line& line,
 
 void declare_queries(verb_parser& verb, receptionist_command_line& line) {
   using action = receptionist_command_line::action;
-  add_query(verb, line, action::find, "find", "Print the actors under a key, and end.",
+  add_query(verb, line, action::find, "find", "Print the actors registered under a key, and exit.",
             "{program} printers --seed 10.0.0.1:4070")
       .add_operand("KEY", line.key, "The key.");
-  add_query(verb, line, action::keys, "keys", "Print the keys that have actors, and end.",
+  add_query(verb, line, action::keys, "keys", "Print the keys that have registered actors, and exit.",
             "{program} --seed 10.0.0.1:4070")
-      .add_operand("PREFIX", line.key, "Only the keys that begin with this.")
+      .add_operand("PREFIX", line.key, "Print only the keys that begin with this prefix.")
       ->required(false);
-  add_query(verb, line, action::members, "members", "Print the members of a cluster, and end.",
+  add_query(verb, line, action::members, "members", "Print the members of a cluster, and exit.",
             "{program} --seed 10.0.0.1:4070");
   verb.on_parsed([] { return result<void>{}; });  // the command runs without a verb too
 }
@@ -88,33 +88,33 @@ void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
   verb.description("Run a cluster node that registers and finds actors.");
   verb.manual = {
       .description =
-          "Its receptionist lists actors by key. Use it by hand or from scripts. It reads commands from standard "
-          "input, and writes events and answers to standard output. Its log goes to standard error.",
+          "The node's receptionist lists actors by key. You can use the node interactively or from a script. It reads "
+          "commands from standard input, writes events and replies to standard output, and logs to standard error.",
       .usage = {"--name NAME [OPTIONS] [--Name=Value...]", "find KEY | keys [PREFIX] | members  --seed HOST:PORT"},
       .sections = {console_commands_section(),
                    {"Properties",
-                    "Give any property of the cluster, of Ice or of IceSSL as --Name=Value, such as "
-                    "--cluster.removal-timeout=10s, or in a file. Name the file with --config, or with "
-                    "--Ice.Config=FILE if it has Ice's format. The command line overrides both. Muster.Log.Level is "
-                    "`warning` by default."}},
+                    "Set any cluster, Ice or IceSSL property with --Name=Value, such as --cluster.removal-timeout=10s, "
+                    "or in a configuration file. Specify the file with --config, or with --Ice.Config=FILE if it is in "
+                    "Ice's format. The command line overrides both files. Muster.Log.Level is `warning` by default."}},
       .examples = receptionist_examples,
       .exit_status =
           "0 stopped on request; 1 an option or the configuration is invalid, the start failed, the node was forced to "
-          "leave the cluster, a script has asked before any seed had answered, or its output was closed. One line on "
-          "standard error says why."};
+          "leave the cluster, a script sent a query before any seed had answered, or standard output was closed. One "
+          "line on standard error says why."};
   verb.add_value("--name", "NAME", line.name,
-                 "This node's name, unique in the cluster. It sets cluster.node-name, and is required unless a seed is "
-                 "service:NAME or the node has a certificate.");
+                 "This node's name, unique in the cluster. This option sets cluster.node-name, and is required unless "
+                 "a seed is service:NAME or the node has a certificate.");
   verb.add_value("--listen", "ENDPOINTS", line.listen,
                  "The Ice endpoints at which other nodes connect to this one, such as `tcp -h 127.0.0.1 -p 4070` or "
-                 "`ssl -p 4070`. It sets cluster.listen. Default: a free port of the loopback address.");
-  verb.add_value("--seed", "ENDPOINT", line.seeds,
-                 "The endpoint of a node in the cluster to join, or service:NAME for the nodes that the agent lists "
-                 "under NAME. May be repeated. It sets cluster.seeds. Without a "
-                 "seed, this node starts a new cluster.");
+                 "`ssl -p 4070`. This option sets cluster.listen. Default: a free port on the loopback address.");
+  verb.add_value(
+      "--seed", "ENDPOINT", line.seeds,
+      "The endpoint of a node in the cluster to join, or service:NAME for the nodes that the agent lists under NAME. "
+      "May be repeated. This option sets cluster.seeds. Without a seed, this node starts a new cluster.");
   verb.add_value("--config", "FILE", line.file, "A configuration file, in a subset of HOCON or in JSON.");
-  verb.add_flag("--stay", line.stays, "Keep running after the end of the input, as a program of `muster run` must.");
-  add_json_option(verb, line.writes_json, "Write one JSON object on each line, for scripts.");
+  verb.add_flag("--stay", line.stays,
+                "Keep running after the end of standard input. Required if you deploy this command with `muster run`.");
+  add_json_option(verb, line.writes_json, "Write one JSON object per line, for scripts.");
   add_help_and_version_flags(verb);
   declare_queries(verb, line);
 }

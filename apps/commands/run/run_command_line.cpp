@@ -12,22 +12,24 @@ namespace muster::config {
 namespace {
 
 constexpr const char* run_help =
-    "The program and its arguments follow `--`. Each copy gets a free port, as {port} in its arguments and as $PORT. "
-    "Each {port.NAME} is a further one, also as $PORT_NAME. "
-    "No file is copied: the program and the folder must have the same paths on each node.\n"
-    "The command waits until all copies pass their check. With other arguments, it replaces one copy after the other, "
-    "and goes back at the first failure. Give all options again, or --keep. `muster app rollback` brings an earlier "
-    "version back.";
+    "The program and its arguments follow `--`. Each copy (a running instance of the program) is assigned a free port, "
+    "which replaces {port} in its arguments and is also set as $PORT. Each {port.NAME} assigns an additional port, "
+    "also set as $PORT_NAME. Muster does not copy files, so the program and its working directory must exist at the "
+    "same paths on every node.\n"
+    "The command waits until all copies pass their health check.\n"
+    "To update the service, run the command again with different arguments. It replaces the copies one at a time, and "
+    "rolls back at the first failure. Repeat all options, or use --keep so that the options you omit keep their "
+    "values. To return to an earlier version, use `muster app rollback`.";
 
 constexpr const char* run_examples = R"({program} web --copies 3 --check /health -- ./web --port '{port}'
 
-# Replace one copy after the other:
+# Update the copies one at a time:
 {program} web --keep -- ./web-2 --port '{port}'
 
-# Start at the first DNS query:
+# Start on demand, at the first DNS query:
 {program} reports --on-demand -- ./reports --port '{port}'
 
-# Stop all copies and keep the service, or remove it:
+# Stop all copies but keep the service deployed, or remove it:
 {program} web --copies 0
 muster remove web)";
 
@@ -57,63 +59,70 @@ std::string check_stop_timeout(const std::string& text) {
 
 void add_placement_options(verb_parser& verb, deploy_program& out) {
   verb.add_value("--copies", "N", out.copies,
-                 "How many copies to run, from 0 to 1000. 0 stops the service and keeps it. Without a program, only "
-                 "this number changes. Copies that do not serve go first. Default: 1.")
+                 "The number of copies to run, from 0 to 1000. With 0, the service stops but stays deployed. If you "
+                 "omit the program, only the number of copies changes. Scaling down first removes the copies that are "
+                 "not serving. Default: 1.")
       ->check(CLI::Range(0, 1000).description(""))
       ->each([&out](const std::string&) { out.has_copies = true; });
-  verb.add_value("--on", "NODE,...", out.nodes, "Use only these nodes. Default: all that run programs.")
+  verb.add_value("--on", "NODE,...", out.nodes,
+                 "Place copies only on these nodes. Default: all nodes that run programs.")
       ->delimiter(',');
-  verb.add_flag("--on-demand", out.is_on_demand, "Start a copy only when a caller asks for the service.");
+  verb.add_flag("--on-demand", out.is_on_demand, "Start a copy only when a client looks up the service.");
 }
 
 void add_program_options(verb_parser& verb, deploy_program& out) {
   verb.add_value("--port", "N", out.port,
-                 "The program's fixed port, from 1 to 65535. Each node then takes only one copy. Default: a free port "
+                 "Use this fixed port, from 1 to 65535. Each node can then run only one copy. Default: a free port "
                  "from 20000 to 29999.")
       ->check(CLI::Range(1, 65535).description(""));
   verb.add_value("--env", "NAME=VALUE", out.environment,
-                 "Set an environment variable. May be repeated. The other variables are the agent's, not those of "
-                 "your shell.")
+                 "Set an environment variable. May be repeated. The program inherits its other variables from the "
+                 "agent, not from your shell.")
       ->check(check_variable);
   verb.add_value("--env-file", "PATH", out.environment_file,
-                 "Give it the variables in this file of each node's machine, which is read at each start. --env takes "
+                 "Read variables from this environment file on the node's machine each time a copy starts. --env takes "
                  "precedence.");
-  verb.add_value("--dir", "DIR", out.directory, "The program's working folder. Default: the current one.");
-  verb.add_value("--as", "USER", out.user,
-                 "Run it as this user of the node's machine. `root` needs IceGrid.Node.AllowRunningServersAsRoot=1 at "
-                 "the agent. Default: `nobody` if root runs the agent without --dev, else the agent's user.");
-  verb.add_value("--tag", "TAG", out.tags, "Give the service a tag. May be repeated.");
+  verb.add_value("--dir", "DIR", out.directory, "The program's working directory. Default: the current directory.");
+  verb.add_value(
+      "--as", "USER", out.user,
+      "Run the program as this user on the node's machine. `root` requires IceGrid.Node.AllowRunningServersAsRoot=1 on "
+      "the agent. Default: `nobody` if the agent runs as root without --dev, otherwise the agent's user.");
+  verb.add_value("--tag", "TAG", out.tags, "Add a tag to the service. May be repeated.");
 }
 
 void add_health_options(verb_parser& verb, deploy_program& out) {
-  verb.add_value("--check", "CHECK", out.check,
-                 "An HTTP path such as /health, `tcp`, `none`, or a value of Muster.Check. Default: `tcp`, but a "
-                 "program without {port} is checked only once it has listened.");
-  verb.add_flag("--restart-failing", out.restarts_failing, "Replace a copy that fails its check three times in a row.");
+  verb.add_value(
+      "--check", "CHECK", out.check,
+      "The health check: `tcp`, `none`, an HTTP path such as /health, or a value of Muster.Check. Default: `tcp`, but "
+      "a program that does not use {port} is checked only after it has first listened on its port.");
+  verb.add_flag("--restart-failing", out.restarts_failing,
+                "Replace a copy that fails its health check three times in a row.");
   verb.add_value("--grace", "TIME", out.grace,
-                 "How long a copy may take to pass its check, from 100ms to 1h. Default: 30s.")
+                 "How long a copy may take to pass its health check after it starts, from 100ms to 1h. Default: 30s.")
       ->check(check_grace);
 }
 
 void add_update_options(verb_parser& verb, deploy_program& out) {
   verb.add_flag("--keep", out.keeps,
-                "Change only the options that you give, and keep all others, also --dir and the update strategy. --env "
-                "and --tag add to the deployed ones. A program replaces the deployed one with all its arguments.");
+                "Change only the options that you specify. All others keep their deployed values, including --dir and "
+                "the update strategy. --env and --tag add to the deployed variables and tags. If you specify a "
+                "program, it replaces the deployed program and all its arguments.");
   verb.add_flag("--start-first", out.starts_first,
-                "In an update, start the new copies before the old ones stop. It excludes --port.");
-  verb.add_flag(
-          "--stop-first", out.stops_first,
-          "In an update, restart one copy after the other. That is the default, unless --keep keeps --start-first.")
+                "During an update, start the new copies before stopping the old ones. Cannot be combined with --port.");
+  verb.add_flag("--stop-first", out.stops_first,
+                "During an update, restart the copies one at a time. This is the default, unless --keep inherits "
+                "--start-first from the deployed service.")
       ->excludes("--start-first");
   verb.add_value("--delay", "TIME", out.delay,
-                 "How long a copy is out of DNS before an update stops it, up to 24h. Default: 1s.")
+                 "How long an update waits between removing a copy from DNS and stopping it, up to 24h. Default: 1s.")
       ->check(check_delay);
   add_stable_option(verb, out.stable_time);
   add_down_option(verb, out.allows_down_nodes);
-  verb.add_value("--stop-signal", "SIGNAL", out.stop_signal,
-                 "The signal that asks a copy to end: TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL. Default: TERM.");
+  verb.add_value(
+      "--stop-signal", "SIGNAL", out.stop_signal,
+      "The signal that is sent to stop a copy: TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL. Default: TERM.");
   verb.add_value("--stop-timeout", "TIME", out.stop_timeout,
-                 "How long a copy may take to end before it is killed, from 1s to 1h. Default: 60s.")
+                 "How long a copy may take to exit before it is killed, from 1s to 1h. Default: 60s.")
       ->check(check_stop_timeout);
 }
 
@@ -128,15 +137,15 @@ void declare_run(verb_parser& verb, run_command& parsed) {
   auto& out = verb.values_for<deploy_program>(parsed);
   verb.add_operand("NAME", out.name,
                    "The name of the service, and of its application: up to 63 letters, digits, hyphens and "
-                   "underscores. The copies are the servers NAME-1, NAME-2 and so on.")
+                   "underscores. The copies run as servers named NAME-1, NAME-2 and so on.")
       ->check(check_service_name);
   add_placement_options(verb, out);
   add_program_options(verb, out);
   add_health_options(verb, out);
   add_update_options(verb, out);
   verb.add_flag("--dry-run", out.is_dry_run,
-                "Show what would change, with the values of variables, and change nothing.");
-  verb.add_flag("--print", out.prints, "Print the application's descriptor, and change nothing.")
+                "Show what would change, including the values of environment variables, without changing anything.");
+  verb.add_flag("--print", out.prints, "Print the application's XML descriptor, without deploying it.")
       ->excludes("--dry-run");
   add_json_option(verb, out.writes_json);
   add_connection_options(verb, out.properties);

@@ -10,37 +10,43 @@ namespace {
 
 void add_days_option(verb_parser& verb, int& days) {
   const auto text = fmt::format(
-      "How long it is valid, in whole days from 1d to 36500d. A bare number means days. Default: {}d.", days);
+      "How long the certificate is valid, in whole days from 1d to 36500d. A number without a unit means days. "
+      "Default: {}d.",
+      days);
   verb.add_value("--days", "TIME", days, text)
       ->transform(time_as_number_of(std::chrono::days{1}))
       ->check(number_from_to(1, 36'500, "expected whole days from 1d to 36500d"));
 }
 
 void declare_authority(verb_parser& verb, tls_command& parsed) {
-  verb.manual = {.description = "It writes ca.pem, and the secret ca-key.pem. No key is ever replaced.",
+  verb.manual = {.description =
+                     "Run this command once per grid. It writes the CA certificate to ca.pem, and the CA's private key "
+                     "to ca-key.pem, which you must keep secret. An existing key is never overwritten.",
                  .examples = "{program} ca"};
   auto& out = verb.values_for<make_authority>(parsed);
-  verb.add_operand("DIR", out.folder, "The folder for both files.");
+  verb.add_operand("DIR", out.folder, "The directory for both files.");
   add_days_option(verb, out.days);
   add_json_option(verb, out.writes_json);
 }
 
 void declare_certificate(verb_parser& verb, tls_command& parsed) {
   verb.manual = {.description =
-                     "The folder has ca.pem, cert.pem and key.pem. No key is ever replaced. The certificate is also "
-                     "valid for the hosts NAME, localhost, 127.0.0.1 and ::1. It ends with the authority's at the "
-                     "latest.",
+                     "The command creates a directory that contains ca.pem, cert.pem and key.pem. An existing key is "
+                     "never overwritten. In addition to any --host, the certificate is valid for NAME, localhost, "
+                     "127.0.0.1 and ::1. It expires no later than the CA certificate.",
                  .examples = R"({program} a --ca ca --server --host 10.0.0.1
 {program} web-1 --ca ca --host 10.0.0.7,web-1.example.org)"};
   auto& out = verb.values_for<make_certificate>(parsed);
   verb.add_operand("NAME", out.name, "The name of the machine's node, and of its replica.");
-  verb.add_value("--ca", "DIR", out.authority_folder, "The folder that `muster tls authority` has made.")->required();
-  verb.add_flag("--server", out.is_for_server, "The machine may run a replica. Otherwise it may only run a node.");
+  verb.add_value("--ca", "DIR", out.authority_folder, "The CA directory created by `muster tls authority`.")
+      ->required();
+  verb.add_flag("--server", out.is_for_server,
+                "Allow the machine to run a replica. Without this option, it can only run a node.");
   verb.add_flag("--no-programs", out.forbids_programs,
-                "The machine gets no program to run, and none of their secrets, whatever its agent declares.");
+                "Never send programs or their secrets to this machine, regardless of its agent's options.");
   verb.add_value("--host", "HOST,...", out.hosts, "Addresses or DNS names of the machine. May be repeated.")
       ->delimiter(',');
-  verb.add_value("--out", "DIR", out.folder, "The folder to make. Default: NAME.");
+  verb.add_value("--out", "DIR", out.folder, "The directory to create. Default: NAME.");
   add_days_option(verb, out.days);
   add_json_option(verb, out.writes_json);
 }
@@ -48,9 +54,9 @@ void declare_certificate(verb_parser& verb, tls_command& parsed) {
 }  // namespace
 
 void declare_tls(verb_parser& tls, tls_command& parsed) {
-  tls.description("Make the certificates by which machines know each other.");
-  declare_authority(tls.add_verb("authority", "Make the grid's authority, once."), parsed);
-  declare_certificate(tls.add_verb("certificate", "Make the folder of one machine."), parsed);
+  tls.description("Create the TLS certificates that authenticate machines.");
+  declare_authority(tls.add_verb("authority", "Create the grid's certificate authority (CA)."), parsed);
+  declare_certificate(tls.add_verb("certificate", "Issue a certificate and key for one machine."), parsed);
 }
 
 result<tls_command> parse_tls(std::span<const std::string> arguments) {

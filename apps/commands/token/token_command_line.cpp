@@ -10,17 +10,22 @@ namespace muster::config {
 
 void declare_token(verb_parser& verb, token_command& parsed) {
   declare_operate(verb, verb.keep<operate_command_line>());
-  verb.manual = {.description =
-                     "The verbs keep tokens in the grid's database, where all replicas and agents know them.\n"
-                     "With a NAME in place of a verb, the command calls no grid. It prints a new token for the file "
-                     "that a replica's Muster.Registry.Http.Tokens names. Only the token's hash is stored there.",
-                 .examples = R"({program} create deployer --right admin
+  verb.manual = {
+      .description =
+          "The verbs manage tokens in the grid's database. All replicas and agents accept these tokens.\n"
+          "With a NAME instead of a verb, the command does not contact a grid. It prints a new token for use with a "
+          "replica's token file, which is set by Muster.Registry.Http.Tokens. That file stores only the token's hash.",
+      .examples = R"({program} create deployer --right admin
 {program} deployer --right admin --file /etc/muster/tokens)"};
   auto& out = verb.keep<make_token>();
-  verb.add_operand("NAME", out.name, "The user that the event log names: up to 64 letters, digits and `-_.@`.");
-  verb.add_value("--right", "RIGHT", out.right, "read, register or admin. Default: read.")
+  verb.add_operand(
+      "NAME", out.name,
+      "The token's name, which appears as the user in the event log: up to 64 letters, digits and `-_.@`.");
+  verb.add_value("--right", "RIGHT", out.right,
+                 "The token's access level: `read`, `register` or `admin`. Default: `read`.")
       ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
-  verb.add_value("--file", "FILE", out.file, "Add the hash to this file. Default: print its line on standard error.");
+  verb.add_value("--file", "FILE", out.file,
+                 "Append the token's hash to this token file. Default: print the line to add on standard error.");
   add_json_option(verb, out.writes_json);
   verb.on_parsed([&]() -> result<void> {
     constexpr std::size_t name_bytes_max = 64;

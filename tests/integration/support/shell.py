@@ -9,8 +9,9 @@ import signal
 from support.grid import MUSTER, wait_until
 from support.program import Program
 
-# A reader repeats these until the grid has caught up. Every other command must work at its first attempt.
-READS = re.compile(r"dig |curl |tail |\S*muster \w+ list")
+# A page's pause may be too short on a busy machine, so a command that begins with one is repeated. Every other command
+# must work at its first attempt, as when a block is pasted whole.
+PAUSE = re.compile(r"sleep \d+; ")
 # The folder of each machine is named after its address.
 SCP = 'scp() { cp -r "${@: -2:1}" "../$(tr : / <<<"${@: -1}")"; }'
 
@@ -53,7 +54,8 @@ class Shell(Program):
 
 
 def check_step(test, shell, command, lines):
-    if READS.match(command):
+    if pause := PAUSE.match(command):
+        command = command[pause.end():]
         with contextlib.suppress(AssertionError):
             wait_until(lambda: re.search(pattern_of(lines), shell.run(command)[1]), command)
     status, output = shell.run(command)

@@ -18,11 +18,11 @@ std::vector<prometheus::MetricFamily> collect(const agent_figures& figures) {
   const auto& [passing, warning, critical] = figures.instances;
   return {
       {"muster_agent_stale",
-       "1 while the agent reaches no replica, and answers from what it last knew.",
+       "1 while the agent reaches no replica, and serves stale answers from its cache.",
        level,
        {sample(figures.is_stale)}},
       {"muster_agent_stale_seconds",
-       "Time since a stale agent has last heard a replica.",
+       "Time since a stale agent last heard from a replica.",
        level,
        {sample(std::chrono::duration<double>{figures.since_contact}.count())}},
       {"muster_agent_instances",

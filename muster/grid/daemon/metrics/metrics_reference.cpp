@@ -64,7 +64,7 @@ std::string metrics_reference() {
 | `GET /metrics` | the metrics below, in the text format of Prometheus |
 
 The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
-`trouble` is null. If an operator has to act, it holds one sentence, for example when the master refuses this replica or
+`trouble` is null. If an operator has to act, it holds one sentence, for example when the master rejects this replica or
 the replica cannot store new data. The field `problems` counts the [problems](monitoring.md#problems) of the whole grid;
 they do not change the status.
 
@@ -80,7 +80,7 @@ Counters start at 0 when the process starts. A test compares this table with the
   out += R"(
 ## Agents
 
-Each [agent](agents.md) has these at `/metrics` on its HTTP port. A server has those of its replica too.
+Each [agent](agents.md) has these at `/metrics` on its HTTP port. A server agent also has its replica's metrics.
 
 )";
   out += table_of(collect(agent_figures{}));
@@ -89,10 +89,10 @@ Each [agent](agents.md) has these at `/metrics` on its HTTP port. A server has t
 
 Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.yml)) to Prometheus' `rule_files`. Give
 each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
-slaves that keep dropping out, changes that are refused for lack of space, and agents that are stale or short of disk.
+slaves that keep dropping out, changes that are rejected for lack of space, and agents that are stale or short of disk.
 
 See [how to free space](../guide/recovery.md#the-disk-or-the-database-is-full), and
-[what to do about a refused replica](../guide/recovery.md#a-replica-is-refused).
+[what to do about a rejected replica](../guide/recovery.md#a-replica-is-refused).
 )";
   return out;
 }

@@ -141,7 +141,7 @@ void collect_servers(const std::vector<registry_metrics::server_figures>& server
   for (const auto& one : servers) {
     if (one.memory_bytes) out.add_sample(*one.memory_bytes, labels_of(one));
   }
-  out.begin_family("muster_server_cpu_seconds_total", "Processor time of a running server's processes.",
+  out.begin_family("muster_server_cpu_seconds_total", "CPU time of a running server's processes.",
                    prometheus::MetricType::Counter);
   for (const auto& one : servers) {
     if (one.memory_bytes) out.add_sample(one.processor_seconds, labels_of(one));
@@ -156,7 +156,7 @@ void collect_observers_and_changes(const registry_metrics& metrics, family_list&
   out.add_counter("muster_events_lost_total", "Events that could not be written to the event log.",
                   metrics.events_lost);
   out.add_counter("muster_changes_committed_total", "Changes made durable by this replica.", metrics.changes_committed);
-  out.begin_family("muster_changes_refused_total", "Changes refused, by reason.", prometheus::MetricType::Counter);
+  out.begin_family("muster_changes_refused_total", "Changes rejected, by reason.", prometheus::MetricType::Counter);
   for_each_label_value<errc>(metrics.changes_refused.size(), [&](errc code) {
     out.add_sample(metrics.changes_refused[code].value(), {{"reason", std::string{to_string(code)}}});
   });
@@ -188,7 +188,7 @@ void collect_nodes(const registry_metrics& metrics, family_list& out) {
   out.add_counter("muster_node_sessions_ended_total", "Sessions of nodes that have ended.",
                   metrics.node_sessions_ended);
   out.add_counter("muster_nodes_refused_total",
-                  "Nodes that were refused because of their name, their version or a limit.", metrics.nodes_refused);
+                  "Nodes that were rejected because of their name, their version or a limit.", metrics.nodes_refused);
   out.add_gauge("muster_active_adapters", "Registered adapters of enabled servers on active nodes.",
                 metrics.active_adapters);
   out.add_gauge("muster_disabled_servers", "Disabled servers on active nodes.", metrics.disabled_servers);

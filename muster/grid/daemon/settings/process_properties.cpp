@@ -30,13 +30,14 @@ std::span<const property_spec> process_properties() {
        "and before it opens any data.",
        ""},
       {"Ice.Nohup", boolean, "1", 0, int_max, supported,
-       "With 1, SIGHUP makes an agent read its folder of definitions again, and other daemons ignore it. With 0, it "
-       "ends the process as SIGTERM does.",
+       "With 1, SIGHUP makes an agent reload its directory of service definitions, and other daemons ignore it. With "
+       "0, it shuts the process down as SIGTERM does.",
        ""},
       {"Ice.PrintProcessId", boolean, "0", 0, int_max, passed_to_ice, "", ""},
       {"Ice.PrintAdapterReady", boolean, "0", 0, int_max, passed_to_ice, "", ""},
       {"Ice.PrintStackTraces", boolean, "0", 0, int_max, passed_to_ice, "", ""},
-      {"Ice.ServerIdleTime", text, "", 0, 0, ignored, "End an idle server.", "A daemon runs until it is stopped."},
+      {"Ice.ServerIdleTime", text, "", 0, 0, ignored, "Shut down an idle server.",
+       "A daemon runs until it is stopped."},
       {"Ice.Warn.UnusedProperties", text, "", 0, 0, ignored, "List unused properties at the end.",
        "Muster always warns about unused properties at the start."},
       {"Ice.LogStdErr.Convert", text, "", 0, 0, ignored, "Use the console's code page.", other_platforms},

@@ -97,7 +97,7 @@ and what is allowed.
 
 | property | what happens at the start |
 | --- | --- |
-| an unknown name below `IceGrid.` or `Muster.` | refused as a probable typo; the message suggests the most similar known name |
+| an unknown name below `IceGrid.` or `Muster.` | rejected as a probable typo; the message suggests the most similar known name |
 | a property that is marked *No effect* below | a warning |
 | `IceGrid.Node.…` | a warning, because these properties are only [for nodes](node-properties.md) |
 | `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice; a warning if Ice does not know the name |

@@ -35,9 +35,9 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.Deployments", boolean, "1", 0, int_max, supported,
      "With 0 the master refuses to add or change applications. Set it on all replicas.", ""},
     {"Muster.Registry.IceGrid.Locator", text, "", 0, 0, supported,
-     "IceGrid's locator during a [move](../guide/from-icegrid.md). Set it on all replicas.", ""},
+     "IceGrid's locator during a [migration](../guide/from-icegrid.md). Set it on all replicas.", ""},
     {"Muster.Registry.IceGrid.Username", text, "", 0, 0, supported,
-     "The administrator as whom the master reads IceGrid's registrations during a move.", ""},
+     "The administrator as whom the master reads IceGrid's registrations during a migration.", ""},
     {"Muster.Registry.IceGrid.Password", text, "", 0, 0, supported, "That administrator's password.", ""},
     {"IceGrid.Registry.Client.Endpoints", endpoints, "", 0, 0, supported,
      "Required. Endpoints for clients, admin tools and locate requests. A slave without data opens them only after it "
@@ -58,12 +58,12 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     // The database.
     {"IceGrid.Registry.LMDB.Path", path, "", 0, 0, supported,
      "Required. Directory of the database. It is created if it is missing and its parent exists. A database of stock "
-     "IceGrid is refused and left unchanged.",
+     "IceGrid is rejected and left unchanged.",
      ""},
     {"IceGrid.Registry.LMDB.MapSize", mebibytes, "100", -int_max, mib_per_tib, supported,
      "Initial size of the LMDB memory map; 0 or less means the default. The map grows automatically.", ""},
     {"Muster.Registry.LMDB.MapSizeMax", mebibytes, "16384", 1, mib_per_tib, supported,
-     "Largest size of the map. A change that does not fit is refused, but the replica continues to serve. The default "
+     "Largest size of the map. A change that does not fit is rejected, but the replica continues to serve. The default "
      "is 16384 or LMDB.MapSize, whichever is larger.",
      ""},
     {"Muster.Registry.LMDB.MapWarnPercent", percent, "80", 1, 100, supported,
@@ -141,8 +141,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.MasterNames", text, "Master", 0, 0, supported,
      "With RequireReplicaCertCN: the names of the replicas that may act as master, separated by commas.", ""},
     {"Muster.Tls.RequireRoles", boolean, "0", 0, int_max, supported,
-     "Only a peer whose certificate was made with --server may replicate or command a node, and each peer must use the "
-     "name in its certificate. This also applies to nodes.",
+     "Only a peer whose certificate was issued with --server may replicate or manage a node, and each peer must use "
+     "the name in its certificate. This also applies to nodes.",
      ""},
     {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,
      "Require that the common name in a node's certificate equals the node's name.", ""},
@@ -178,9 +178,9 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "row, the next attempt uses a new connection to it.",
      ""},
     {"Muster.Registry.MinActiveSlaves", integer, "0", 0, 100, supported,
-     "The master refuses changes while fewer than this number of slaves are active.", ""},
+     "The master rejects changes while fewer than this number of slaves are active.", ""},
     {"Muster.Registry.Arbiter", text, "", 0, 0, supported,
-     "etcd or kubernetes. With an arbiter, a slave takes over by itself when the master is lost.", ""},
+     "etcd or kubernetes. An arbiter enables automatic failover: a slave takes over when the master is lost.", ""},
     {"Muster.Registry.Arbiter.Endpoints", text, "", 0, 0, supported,
      "The arbiter's URLs, such as https://host:2379, separated by commas. In a pod, Kubernetes needs none.", ""},
     {"Muster.Registry.Arbiter.Key", text, "", 0, 0, supported,
@@ -190,11 +190,11 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.Arbiter.Namespace", text, "", 0, 0, supported,
      "Namespace of the Lease. The default is that of the pod.", ""},
     {"Muster.Registry.Arbiter.CAs", path, "", 0, 0, supported,
-     "PEM file with the authorities that sign the arbiter's certificate. The default is the pod's, or else the "
-     "system's.",
+     "PEM file with the certificate authorities (CAs) that sign the arbiter's certificate. The default is the pod's, "
+     "or else the system's.",
      ""},
     {"Muster.Registry.Arbiter.CertFile", path, "", 0, 0, supported,
-     "PEM file with the certificate that this replica shows the arbiter.", ""},
+     "PEM file with the certificate that this replica presents to the arbiter.", ""},
     {"Muster.Registry.Arbiter.KeyFile", path, "", 0, 0, supported,
      "PEM file with the unencrypted key of that certificate.", ""},
     {"Muster.Registry.Arbiter.User", text, "", 0, 0, supported, "User name for etcd.", ""},
@@ -204,11 +204,11 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.Arbiter.Timeout", milliseconds, "1000", 10, 60'000, supported,
      "How long a call waits for each of the arbiter's endpoints.", ""},
     {"Muster.Registry.TakeoverTimeout", milliseconds, "5000", 500, ms_per_hour, supported,
-     "With an arbiter: a slave takes over when the master has not renewed the record for this long. Give all replicas "
-     "the same value.",
+     "With an arbiter: automatic failover begins when the master has not renewed the record for this long. Give all "
+     "replicas the same value.",
      ""},
     {"Muster.Registry.FoundAlone", boolean, "0", 0, int_max, supported,
-     "With an arbiter that has no record: an empty replica founds a grid although some endpoints of "
+     "With an arbiter that has no record: an empty replica bootstraps a grid even if some endpoints of "
      "Ice.Default.Locator have not answered. Remove it after that start.",
      ""},
     {"Muster.Registry.SlavesMax", integer, "64", 1, 1000, supported,
@@ -238,7 +238,7 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.ForwardTimeout", milliseconds, "10000", 1, ms_per_hour, supported,
      "How long a slave waits when it forwards a registration to the master.", ""},
     {"Muster.Registry.ChangesWaitingMax", integer, "8192", 1, 65'536, supported,
-     "Maximum number of changes that may wait for their commit. Further changes are refused immediately.", ""},
+     "Maximum number of changes that may wait for their commit. Further changes are rejected immediately.", ""},
 
     // Services.
     {"Muster.Registry.Services.CheckNetworks", text, "caller", 0, 0, supported,
@@ -260,10 +260,10 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.Agents.RemoveAfter", seconds, "600", 1, int_max, supported,
      "How long the instances of a silent agent stay listed as critical.", ""},
     {"Muster.Registry.Agents.ForgetAfter", seconds, "3600", 1, int_max, supported,
-     "How long an agent that went without a farewell is a problem.", ""},
+     "How long an agent that disappeared without a graceful shutdown is reported as a problem.", ""},
     {"Muster.Registry.AdapterCheck.Interval", seconds, "0", 0, seconds_per_day, supported,
-     "So often the master connects to each dynamically registered adapter. After three failures it withdraws the "
-     "adapter from its group. With 0 it does not check.",
+     "Interval at which the master connects to each dynamically registered adapter. After three failures it withdraws "
+     "the adapter from its group. With 0 it does not check.",
      ""},
     {"Muster.Registry.AdapterCheck.RemoveAfter", seconds, "3600", 0, int_max, supported,
      "The master removes an adapter that has been withdrawn for this time. With 0 it never does.", ""},
@@ -277,7 +277,7 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "The networks that the DNS server answers, separated by commas. The word private stands for loopback and the "
      "private networks.",
      ""},
-    {"Muster.Registry.Dns.Ttl", seconds, "0", 0, seconds_per_day, supported, "How long resolvers may keep an answer.",
+    {"Muster.Registry.Dns.Ttl", seconds, "0", 0, seconds_per_day, supported, "How long resolvers may cache an answer.",
      ""},
 
     // Monitoring and logs.
@@ -290,9 +290,9 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "restart.",
      ""},
     {"Muster.Registry.FirstTokenFile", path, "", 0, 0, supported,
-     "A master whose database has no token makes one for an administrator, and writes it to this file.", ""},
+     "A master whose database has no token creates one for an administrator, and writes it to this file.", ""},
     {"Muster.Registry.Http.Anonymous", text, "none", 0, 0, supported,
-     "The right of a request over HTTP without a login or a token: none, read or register.", ""},
+     "The access level of an HTTP request without a login or a token: none, read or register.", ""},
     {"Muster.Registry.Http.Tls", boolean, "0", 0, int_max, supported,
      "The HTTP server speaks only TLS, with the certificate of IceSSL.CertFile.", ""},
     {"Muster.Registry.Http.Hosts", text, "", 0, 0, supported,
@@ -365,7 +365,7 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "registry assigns to it.",
      ""},
     {"IceGrid.Node.ProcessorSocketCount", integer, "0", 0, int_max, supported,
-     "Number of processor sockets that the node reports. With 0 the node counts them.", ""},
+     "Number of CPU sockets that the node reports. With 0 the node counts them.", ""},
 
     // Servers.
     {"Muster.Node.RunsPrograms", boolean, "1", 0, int_max, supported,
@@ -388,8 +388,8 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "limit. `muster agent` sets 10.",
      ""},
     {"Muster.Node.EnvironmentFolder", path, "/etc/muster/env", 0, 0, supported,
-     "Any program may get its variables from a file in this folder, even if its user cannot read that file. Only the "
-     "node's own user may be able to write in the folder.",
+     "Any program may use an environment file in this directory, even if its user cannot read that file. Only the "
+     "node's own user may be able to write to the directory.",
      ""},
     {"IceGrid.Node.RedirectErrToOut", boolean, "0", 0, int_max, supported,
      "Write a server's standard error to <server>.out instead of <server>.err. This needs IceGrid.Node.Output.", ""},
@@ -424,7 +424,7 @@ constexpr auto node_rows = std::to_array<property_spec>({
      ""},
 
     // Logs.
-    {"IceGrid.Node.Trace.Activator", integer, "0", 0, int_max, supported, "Level 1 logs processes that start or end.",
+    {"IceGrid.Node.Trace.Activator", integer, "0", 0, int_max, supported, "Level 1 logs processes that start or exit.",
      ""},
     {"IceGrid.Node.Trace.Adapter", integer, "0", 0, int_max, supported,
      "Level 1 logs adapters that are registered or removed.", ""},
@@ -445,8 +445,8 @@ constexpr auto agent_rows = std::to_array<property_spec>({
     {"Muster.Agent.Https.Endpoint", host_port, "", 0, 0, supported,
      "Address of a second HTTP server that speaks only TLS, with the certificate of IceSSL.CertFile.", ""},
     {"Muster.Agent.Http.Anonymous", text, "none", 0, 0, supported,
-     "The right of a caller on another machine who has no token: none, read or register. Callers on the agent's own "
-     "machine may read and register.",
+     "The access level of a caller on another machine who has no token: none, read or register. Callers on the agent's "
+     "own machine may read and register.",
      ""},
     {"Muster.Agent.Http.RequireToken", boolean, "0", 0, int_max, supported,
      "With 1 the callers on the agent's own machine need a token too.", ""},
@@ -456,11 +456,11 @@ constexpr auto agent_rows = std::to_array<property_spec>({
      "The address of this machine in the catalog, and of each instance that gives none.", ""},
     {"Muster.Agent.Meta.*", text, "", 0, 0, supported, "Metadata of this node, for the parameter node-meta.", ""},
     {"Muster.Agent.Output.RemoveAfter", seconds, "604800", 0, int_max, supported,
-     "How long the agent keeps the output of a removed program in its own folder `output`. 0 means for ever.", ""},
+     "How long the agent keeps the output of a removed program in its own directory `output`. 0 means for ever.", ""},
     {"Muster.Agent.Services.Directory", path, "", 0, 0, supported,
-     "A folder of JSON or HCL files that define services and checks.", ""},
+     "A directory of JSON or HCL files that define services and checks.", ""},
     {"Muster.Agent.Services.ScriptChecks", boolean, "0", 0, int_max, supported,
-     "With 1, the files in that folder may define checks that run a script.", ""},
+     "With 1, the files in that directory may define checks that run a script.", ""},
     {"Muster.Agent.Services.CheckNetworks", text, "private", 0, 0, supported,
      "The networks that checks may call, separated by commas. The word private stands for the private networks. Checks "
      "that were registered on the agent's machine may also call that machine.",
@@ -477,7 +477,8 @@ constexpr auto agent_rows = std::to_array<property_spec>({
      "The networks that the DNS server answers, separated by commas. The word private stands for loopback and the "
      "private networks.",
      ""},
-    {"Muster.Agent.Dns.Ttl", seconds, "0", 0, seconds_per_day, supported, "How long resolvers may keep an answer.", ""},
+    {"Muster.Agent.Dns.Ttl", seconds, "0", 0, seconds_per_day, supported, "How long resolvers may cache an answer.",
+     ""},
 });
 
 // Suffixes that may follow the name of an object adapter, as in IceGrid.Registry.Client.Endpoints.
@@ -504,8 +505,7 @@ constexpr auto adapter_rows = std::to_array<property_spec>({
     {"ThreadPool.Size", integer, "", 0, 10'000, passed_to_ice,
      "Number of threads that dispatch requests. Default: 1 for each adapter.", ""},
     {"ThreadPool.SizeMax", integer, "", -1, 10'000, passed_to_ice,
-     "Maximum number of threads; -1 means one for each processor. No request blocks a thread in Muster, so a few are "
-     "enough.",
+     "Maximum number of threads; -1 means one for each CPU. No request blocks a thread in Muster, so a few are enough.",
      ""},
     {"ThreadPool.SizeWarn", integer, "", 0, 10'000, passed_to_ice, "", ""},
     {"ThreadPool.StackSize", integer, "", 0, int_max, passed_to_ice, "", ""},
