@@ -63,7 +63,7 @@ TEST(a_figure_table, gives_all_threads_the_same_figures_for_a_name) {
 
 class on_threads : public ::testing::Test {
  protected:
-  ~on_threads() override { release(); }
+  void TearDown() override { release(); }
 
   cell& measure(const any_ref& service) {
     auto& target = static_cast<cell&>(*refs::target(service));
