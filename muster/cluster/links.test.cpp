@@ -3,6 +3,8 @@
 #include <future>
 
 #include "muster/actor/room.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/peer_link.hpp"
 #include "muster/cluster/test_cluster.hpp"
 
 namespace muster::cluster::testing {
@@ -141,6 +143,58 @@ TEST_P(linked_senders, stop_a_sender_that_waits_for_room_and_drop_none_of_its_me
   ASSERT_TRUE(
       cluster_.executor->run_until([&] { return handled_by_stuck_ == sent; }, cluster_.executor->now() + seconds{1}));
   EXPECT_EQ(letters_of_a(), 0U);
+}
+
+TEST_F(linked_nodes, let_a_sender_wait_for_room_until_their_full_link_has_drained) {
+  cluster_.settings.waiting_bytes_max = cluster_.settings.frame_bytes_max;
+  start();
+  const probe<test_message> receiver{cluster_.system("B")};
+  const probe<test_message> idle{cluster_.system("B")};  // gets no message, so only the link can lack room
+  cluster_.network.drops = [](channel kind, const bytes&) { return kind == channel::actors; };
+  from_a(receiver.ref()).tell({std::string(cluster_.settings.waiting_bytes_max * 3 / 4, 'x')});
+  std::vector<bool> outcomes;
+  const auto sender = cluster_.system("A").spawn<test_message>("sender", [&](auto& self, const test_message&) {
+    when_room(self, from_a(idle.ref()), minutes{1},
+              [&](const result<void>& room) { outcomes.push_back(room.has_value()); });
+  });
+  sender.tell({});
+  cluster_.run(seconds{1});
+  EXPECT_TRUE(outcomes.empty());
+  cluster_.network.drops = [](channel, const bytes&) { return false; };
+  ASSERT_TRUE(cluster_.run_until([&] { return !outcomes.empty(); }, seconds{8}));
+  EXPECT_EQ(outcomes, std::vector<bool>{true});
+  EXPECT_EQ(receiver.messages().size(), 1U);
+  EXPECT_EQ(letters_of_a(), 0U);
+}
+
+/// A link that nobody flushes, so it holds all that it accepts.
+class a_stalled_link : public linked_nodes {
+ protected:
+  /// Sends notices until one is refused, and returns the number of those that were accepted.
+  std::size_t fill(std::size_t held_bytes_max, const bytes& content) {
+    const auto link = std::make_shared<peer_link>(peer_link::setup{.self = {},
+                                                                   .peer = {},
+                                                                   .address = {},
+                                                                   .held_bytes_max = held_bytes_max,
+                                                                   .clock = *cluster_.executor,
+                                                                   .codecs = {},
+                                                                   .wake = [](const auto&) {}});
+    const links::heading to{.path = {}, .name = link_notice::control};
+    EXPECT_EQ(link->check_room({}), peer_link::outcome::accepted);
+    std::size_t count = 0;
+    while (count < 500'000 && link->send_notice(to, content) == peer_link::outcome::accepted) ++count;
+    EXPECT_EQ(link->send_notice(to, content), peer_link::outcome::full);
+    EXPECT_EQ(link->check_room({}), peer_link::outcome::full);
+    return count;
+  }
+};
+
+TEST_F(a_stalled_link, refuses_notices_beyond_twice_its_limit_of_bytes) {
+  EXPECT_EQ(fill(/*held_bytes_max=*/5000, bytes(1000)), 10U);
+}
+
+TEST_F(a_stalled_link, refuses_notices_beyond_twice_its_limit_of_messages) {
+  EXPECT_EQ(fill(/*held_bytes_max=*/1'000'000'000, /*content=*/{}), 400'001U);
 }
 
 TEST_P(linked_senders, fail_an_ask_at_once_with_the_error_of_a_local_one) {

@@ -1,5 +1,7 @@
 #include "muster/net/socket_transport.hpp"
 
+#include <future>
+
 #include "muster/net/framing.hpp"
 #include "muster/net/node_object.test.hpp"
 #include "muster/net/sockets.hpp"
@@ -103,6 +105,40 @@ TEST(socket_transport, keeps_each_senders_order_while_the_receiver_asks_for_paus
     const std::string text = testing::text_of(frame);
     ASSERT_EQ(std::stoul(text.substr(1)), counts[text.front()]++);
   }
+}
+
+TEST(socket_transport, delivers_all_frames_of_a_guest_in_order_after_its_socket_was_full) {
+  /// Blocks the reading thread after the first frame, until `resumed` is ready.
+  struct stalling_receiver final : cluster::transport_receiver {
+    void handle_frame(bytes frame, std::string_view name) override {
+      frames.handle_frame(std::move(frame), name);
+      resumed.wait();
+    }
+    void handle_connection_lost(std::string_view) override {}
+    void handle_connection_refused(std::string_view) override {}
+    void handle_frame_lost(std::string_view, const cluster::shared_frame&) override {}
+    testing::inbox frames;
+    std::shared_future<void> resumed;
+  };
+  tests::event_recorder log;
+  const auto member = testing::make_tested_transport({.now = testing::steady_now}, log).value();
+  const auto receiver = std::make_shared<stalling_receiver>();
+  std::promise<void> resume;  // is destroyed before `member`, so a failed test does not hang
+  receiver->resumed = resume.get_future();
+  const std::string address = member->start(receiver).value();
+  const testing::test_node guest{{.is_guest = true}};
+  const auto text = [](std::size_t number) { return std::to_string(number) + std::string(100'000, 'x'); };
+  guest.send(address, text(0));
+  ASSERT_TRUE(receiver->frames.wait_for_frames(1));
+
+  // The queue of an open line fills only if its socket is full.
+  std::size_t sent = 1;
+  for (; guest.send(address, text(sent)) == cluster::send_outcome::accepted; ++sent) ASSERT_LT(sent, 2000U);
+  resume.set_value();
+  ASSERT_TRUE(receiver->frames.wait_for_frames(sent));
+  const auto received = receiver->frames.received();
+  ASSERT_EQ(received.size(), sent);
+  for (std::size_t i = 0; i < sent; ++i) ASSERT_TRUE(testing::text_of(received[i]) == text(i)) << i;
 }
 
 TEST(socket_transport, closes_gracefully_after_its_pool_has_ended) {

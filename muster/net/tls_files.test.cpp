@@ -206,6 +206,21 @@ TEST_F(renewed_tls_files, are_refused_if_the_certificate_has_expired) {
   expect_refusal("has expired");
 }
 
+TEST_F(renewed_tls_files, are_refused_if_the_certificate_is_not_valid_yet) {
+  watch(tls_use::https);
+  // Before OpenSSL 3.4, only `openssl ca` takes a start date.
+  write_in_place("index", "");
+  write_in_place("ca.conf", "[ours]\ndatabase=index\nserial=serial\npolicy=names\n[names]\ncommonName=supplied\n");
+  const std::string authority = std::filesystem::path{first_.at("IceSSL.CAs")}.replace_extension();
+  const std::string request = std::filesystem::path{first_.at("IceSSL.CertFile")}.replace_extension("csr");
+  run(
+      fmt::format("cd {0} && openssl ca -batch -config ca.conf -name ours -in {1} -cert {2}.pem -keyfile {2}.key "
+                  "-md sha256 -create_serial -startdate 29990101000000Z -enddate 29990102000000Z "
+                  "-notext -outdir . -out IceSSL.CertFile 2>/dev/null",
+                  folder_.path().string(), request, authority));
+  expect_refusal("is not valid yet");
+}
+
 TEST_F(renewed_tls_files, are_refused_if_the_certificate_has_another_nodes_name) {
   watch();
   install(ours_.issue("/CN=b"));

@@ -1,7 +1,9 @@
 """`muster run`, and what a node does for a program without Ice: its arguments, its port and its output."""
 
 import json
+import os
 import shlex
+import signal
 import socket
 import threading
 import unittest
@@ -293,6 +295,26 @@ class PlacementTest(RunTest):
         self.wait_ports(0)
         self.assertIn("node 'b'", self.muster("run", "web", "--copies", 2, *WEB, status=1))
         self.assertEqual(self.run_copies(2, "--on", "a", "--delay", 0), ["a", "a"])
+
+    def test_keep_replaces_the_copies_of_a_dead_machine_as_the_recovery_guide_says(self):
+        self.grid.add_agent("c", self.agent, "--run-programs").start()
+        self.assertEqual(self.run_copies(3, "--env", "V=1"), ["a", "b", "c"])
+        pids = self.servers("pid")
+        self.second.kill()
+        os.kill(pids.pop("web-2"), signal.SIGKILL)
+        wait_until(lambda: "node_down b" in self.problems(), "b is down")
+        listed = self.muster("servers", "list", "--node", "b")
+        self.assertIn("web-2", listed)
+        self.assertNotRegex(listed, "web-[13]")
+        self.assertEqual(self.muster("run", "web", "--keep", "--on", "a,c").splitlines(),
+                         ["web changes:", "  ~ copy web-2: on b -> on a", "web: 3 of 3 passing",
+                          "To remove it: muster app remove web"])
+        self.assertEqual(self.servers("node"), {"web-1": "a", "web-2": "a", "web-3": "c"})
+        self.assertLess(pids.items(), self.servers("pid").items(), "the other copies keep running")
+        self.assertEqual([ask(port)["environment"]["V"] for port in self.wait_ports(3)], ["1"] * 3)
+        wait_until(lambda: "agent_missing b" in self.problems(), "b is missing")
+        self.muster("nodes", "forget", "b")
+        wait_equal(self.problems, {})
 
 
 class PortTest(RunTest):
