@@ -244,6 +244,9 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
           refused.error().code == errc::io_error) {
         return refused;
       }
+      // The rows of its earlier transactions take space that ordinary changes need; see `commit_replacement`.
+      replacement_ = {};
+      static_cast<void>(drop_other_generations());
     }
   }
   const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());

@@ -524,6 +524,30 @@ TEST(lmdb_store, accepts_a_change_but_not_the_swap_if_the_disk_has_no_room_for_t
   EXPECT_EQ(db.content(), expected);
 }
 
+TEST(lmdb_store, does_not_refuse_changes_because_the_rows_of_a_lost_replacement_fill_the_disk) {
+  database db;
+  ASSERT_TRUE(db->commit(
+      replacement_step(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, filled(8 * mebibyte, 5)}})));
+  ASSERT_TRUE(db->commit(change(1, {})));  // writes the replacement's first row to the file
+  ASSERT_TRUE(db->commit(
+      replacement_step(commit::kind::replacement_rows, /*is_first=*/false, {{1, 6, filled(5 * mebibyte, 6)}})));
+  rlimit original_limit{};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &original_limit), 0);
+  const auto old_handler = std::signal(SIGXFSZ, SIG_IGN);
+  const rlimit no_growth{.rlim_cur = std::filesystem::file_size(db.path() / "data.mdb"),
+                         .rlim_max = original_limit.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &no_growth), 0);
+  result<void> committed;
+  for (std::uint64_t number = 2; number <= 21 && committed; ++number) {
+    committed = db->commit(change(number, {{2, number, filled(200'000, number)}}));
+  }
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &original_limit), 0);
+  (void)std::signal(SIGXFSZ, old_handler);
+  EXPECT_EQ(outcome(committed), "done");
+  db.reopen();
+  EXPECT_EQ(db.content().rows.size(), 20U);
+}
+
 /// Returns the content of the new database.
 store_content write_database_in_format_1(const std::filesystem::path& directory) {
   store_content out{.meta = bytes_of("state"), .rows = {{{1, 7}, bytes_of("row")}}, .log = {}};
