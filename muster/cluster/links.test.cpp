@@ -167,7 +167,7 @@ TEST_F(linked_nodes, let_a_sender_wait_for_room_until_their_full_link_has_draine
   EXPECT_EQ(letters_of_a(), 0U);
 }
 
-/// A link that nobody flushes, so it holds all that it accepts.
+/// A link that is never flushed, so it holds all that it accepts.
 class a_stalled_link : public linked_nodes {
  protected:
   /// Sends notices until one is refused, and returns the number of those that were accepted.

@@ -22,8 +22,6 @@ class change_set {
   /// `hash` is the result of `hash_of` for the changed registration.
   void record(change change, std::uint64_t hash);
 
-  /// False after any `record` until the next `take`, even if all changes have cancelled out.
-  [[nodiscard]] bool empty() const noexcept { return pending_.empty(); }
   /// Returns the changes in the order in which they happened.
   [[nodiscard]] std::vector<change> take();
 

@@ -66,7 +66,6 @@ class state {
   [[nodiscard]] const type_map& types() const noexcept { return types_; }
   /// Objects that clients allocate through a session. Locate requests and queries do not find them.
   [[nodiscard]] const object* find_allocatable(identity_view id) const noexcept { return allocatables_.find(id); }
-  [[nodiscard]] const object_map& allocatables() const noexcept { return allocatables_; }
 
   // Adapters: dynamic ones with their proxies, deployed ones with their description from the application.
   [[nodiscard]] const adapter* find_adapter(std::string_view id) const noexcept { return adapters_.find(id); }

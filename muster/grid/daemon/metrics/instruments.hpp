@@ -39,7 +39,6 @@ class counter {
 class gauge {
  public:
   void set(std::int64_t level) noexcept { level_.store(level, std::memory_order_relaxed); }
-  void add(std::int64_t amount) noexcept { level_.fetch_add(amount, std::memory_order_relaxed); }
   /// Sets an unsigned value, such as a size or a sequence number. A value above the range of std::int64_t is clamped.
   void set_count(std::uint64_t level) noexcept;
 
