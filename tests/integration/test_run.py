@@ -242,6 +242,16 @@ class UpdateTest(RunTest):
         self.assertRegex(output, "the previous descriptor is restored.*fails its check")
         self.assertEqual(self.versions(1), ["v1"])
 
+    def test_suggested_commands_do_not_lead_to_another_grid(self):
+        option = ("--agent", self.agent.address)
+        run_web = ("run", "web", *option, "--copies", 2, *WEB)
+        for words, suggestion in ((run_web, "app remove web"),
+                                  (run_web, "servers restart --app web"),
+                                  (("servers", "stop", "web-1", *option), "servers disable web-1"),
+                                  (("run", "web", "--dry-run", *option, *WEB), "run web --copies 2"),
+                                  (("run", "web", "--copies", 0, *option), "run web --copies 2")):
+            self.assertIn(f": muster {suggestion} {' '.join(option)}\n", self.muster(*words))
+
     def test_a_first_run_that_fails_says_why_and_the_next_command_mends_it(self):
         output = self.muster("run", "web", *WEB, "say=no database", "exit=3", status=1)
         self.assertRegex(output, "exit code 3.*ends with: no database\n")

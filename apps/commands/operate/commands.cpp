@@ -9,6 +9,7 @@
 
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
+#include "apps/common/grid_options.hpp"
 #include "apps/subcommands.hpp"
 
 namespace muster::apps::operate {
@@ -45,8 +46,9 @@ void warn_of_next_start(const command_line& line, const json::value& server) {
   if (field(server, "enabled") != "true" || (activation != "always" && activation != "on-demand")) return;
   std::ignore = std::fflush(stdout);
   print_warning(line.program,
-                fmt::format("{0} will start again {1}; to keep it stopped, first run: muster servers disable {0}",
-                            printable(field(server, "id")), activation == "always" ? "at once" : "on demand"));
+                fmt::format("{0} will start again {1}; to keep it stopped, first run: muster servers disable {0}{2}",
+                            printable(field(server, "id")), activation == "always" ? "at once" : "on demand",
+                            grid_options_text(line.properties)));
 }
 
 /// Returns the answers of the servers for which the verb has succeeded.

@@ -6,6 +6,7 @@
 #include "apps/commands/operate/interrupt_notice.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
+#include "apps/common/grid_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/base/shell_word.hpp"
@@ -40,8 +41,9 @@ std::string new_rollout_id(const result<json::value>& replicas) {
 
 result<void> rollout_follower::await(const std::function<result<void>()>& request) {
   const interrupt_notice notice{
-      fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}\n",
-                  subject_.is_restart ? "end it" : "take it back", printable(shell_word(subject_.application)))};
+      fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}{}\n",
+                  subject_.is_restart ? "cancel it" : "roll it back", printable(shell_word(subject_.application)),
+                  grid_options_text(properties_))};
   auto answer = request();
   if (id().empty() || (answer && subject_.is_restart)) return answer;
   if (answer) {

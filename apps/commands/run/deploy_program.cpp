@@ -15,6 +15,7 @@
 #include "apps/commands/run/kept_options.hpp"
 #include "apps/commands/run/program_change.hpp"
 #include "apps/commands/run/survey.hpp"
+#include "apps/common/grid_options.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
@@ -146,8 +147,8 @@ result<void> report_copies(const config::deploy_program& command, const starting
                            deployment_report& report) {
   const auto& wanted = start.wanted;
   if (wanted.copies.empty()) {
-    report.say("{0}: 0 of 0 passing\nTo start it again: muster run {0} --copies {1}\n", wanted.name,
-               std::max<std::size_t>(wanted.former_nodes.size(), 1));
+    report.say("{0}: 0 of 0 passing\nTo start it again: muster run {0} --copies {1}{2}\n", wanted.name,
+               std::max<std::size_t>(wanted.former_nodes.size(), 1), grid_options_text(command.properties));
     return {};
   }
   result<copies_tally> tally;
@@ -198,9 +199,10 @@ void report_changes(const config::deploy_program& command, const starting_point&
     std::ignore = std::fflush(stdout);
   }
   if (deployed && !command.has_copies && deployed->copies.size() > start.wanted.copies.size()) {
-    print_warning("muster run", fmt::format("without --copies or --keep, only one of the {1} copies stays; to get them "
-                                            "back: muster run {0} --copies {1}",
-                                            command.name, deployed->copies.size()));
+    print_warning("muster run",
+                  fmt::format("without --copies or --keep, only one of the {1} copies stays; to get them "
+                              "back: muster run {0} --copies {1}{2}",
+                              command.name, deployed->copies.size(), grid_options_text(command.properties)));
   }
   if (!command.is_dry_run) return;
   report.fields["changed"] = !changes.empty();
@@ -271,10 +273,11 @@ result<void> deploy(const config::deploy_program& command, const program_templat
     report.say("The number of copies has changed from {} to {}.\n", before->copies.size(), wanted.copies.size());
   }
   if (is_unchanged && !wanted.copies.empty()) {
-    report.say("Nothing has changed. To restart it: muster servers restart --app {}\n", wanted.name);
+    report.say("Nothing has changed. To restart it: muster servers restart --app {}{}\n", wanted.name,
+               grid_options_text(command.properties));
   }
   if ((outcome || !before) && start->grid->call("GET", {"applications", wanted.name})) {
-    report.say("To remove it: muster app remove {}\n", wanted.name);
+    report.say("To remove it: muster app remove {}{}\n", wanted.name, grid_options_text(command.properties));
   }
   if (deployed) print_result(report.writes_json, report.fields, /*text=*/"");
   return outcome;
