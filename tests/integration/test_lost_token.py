@@ -144,6 +144,12 @@ class LostTokenTest(unittest.TestCase):
         server, removed = self.restore_with_a_removed_token_in(self.folder / ("x" * 255))
         server.api(removed).get("/tokens", status=401)
 
+    def test_an_import_does_not_revive_tokens_silently(self) -> None:
+        master = self.add("a", "--server").start()
+        muster("db", "export", master.data / "registry", self.folder / "grid.json")
+        self.assertIn("even if you have removed them since the export: admin\n",
+                      master.muster("db", "import", self.folder / "grid.json", self.folder / "imported"))
+
     def test_an_agent_with_a_configuration_file_takes_the_rescue_token_in_a_reload(self) -> None:
         master, slave = self.found_grid()
         self.lose(master)

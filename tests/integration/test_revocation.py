@@ -204,6 +204,9 @@ class RevocationTest(TheftTest):
         self.assertEqual(json.loads(self.revoke("n", "--json"))["until_ms"], int(ahead_ms))
         self.assert_refused(folder, self.founder, self.slave)
 
+    def test_the_command_does_not_claim_to_revoke_the_postdated_certificates_of_other_tools(self):
+        self.assertIn("is revoked only if its validity began by then", self.revoke("n"))
+
 
 class RestoreTest(TheftTest):
     def setUp(self):

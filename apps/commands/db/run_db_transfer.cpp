@@ -8,6 +8,7 @@
 #include "apps/common/print_result.hpp"
 #include "apps/common/unused_options.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/base/control_characters.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/catalog/transfer/text_format.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
@@ -175,6 +176,15 @@ result<bool> store_import(const config::import_database& command, const os::data
   return true;
 }
 
+void warn_of_imported_tokens(const catalog::state& state) {
+  std::vector<std::string> names;
+  for (const auto& token : catalog::list_of(state.tokens())) names.push_back(token.name);
+  if (names.empty()) return;
+  print_warning(import_program,
+                printable(fmt::format("these tokens are valid, even if you have removed them since the export: {}",
+                                      fmt::join(names, ", "))));
+}
+
 result<void> import_data(const config::import_database& command) {
   const auto holder = communicator_for_proxies();
   if (!holder) return fail(holder.error());
@@ -210,6 +220,7 @@ result<void> import_data(const config::import_database& command) {
   for (const auto& application : imported->state.applications()) {
     for (const auto& warning : application.owned->warnings) print_warning(import_program, warning);
   }
+  if (has_changed) warn_of_imported_tokens(imported->state);
   auto text = fmt::format("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in",
                           command.database, state_counts_text(imported->state));
   for (const auto& message : imported->skipped) text += fmt::format("left out: {}\n", message);

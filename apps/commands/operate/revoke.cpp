@@ -74,8 +74,10 @@ result<int> revoke_machine(const command_line& line) {
   if (line.writes_json) {
     fmt::print("{}", json_line(*answer));
   } else {
-    fmt::print("{}: the certificates that were made until {} are revoked\n{}", printable(line.name),
-               field(*answer, "until"), secrets_text(*answer));
+    fmt::print(
+        "{}: the certificates that were made until {} are revoked\n"
+        "A certificate that `muster tls` did not issue is revoked only if its validity began by then.\n{}",
+        printable(line.name), field(*answer, "until"), secrets_text(*answer));
   }
   (void)std::fflush(stdout);
   if (!answer->at("known").as_bool()) {
