@@ -30,6 +30,12 @@ class VersionTest(ProgramTest):
         super().setUp()
         self.start_server()
 
+    def test_an_added_argument_is_not_shown_as_if_there_had_been_none(self):
+        self.muster("run", "web", "--", "./web", "red", "green")
+        for arguments, line in ((("red", "green", "blue"), 'adds ["blue"]'), (("red",), 'removes ["green"]'),
+                                (("green", "red"), "in another order")):
+            self.assertIn(f"~ arguments: {line}\n", self.muster("run", "web", "--dry-run", "--", "./web", *arguments))
+
     def test_a_rollback_keeps_the_copies_and_the_versions_outlast_the_master(self):
         self.run_web("red")
         self.assertIn("keeps no earlier version", self.muster("app", "rollback", "web", status=1))

@@ -46,7 +46,12 @@ std::string change_line(const json::value& change) {
   for (const auto& name : change.at("path").as_array()) path += (path.empty() ? "" : " / ") + value_text(name);
   const json::value& before = change.at("before");
   const json::value& after = change.at("after");
-  if (before.is_array() && before == after) return fmt::format("  ~ {}: in another order\n", path);
+  if (before.is_array() && after.is_array()) {
+    // Each list has only the items that the other one lacks, so an empty list does not mean that there are no items.
+    if (before == after) return fmt::format("  ~ {}: in another order\n", path);
+    if (is_empty(before)) return fmt::format("  ~ {}: adds {}\n", path, value_text(after));
+    if (is_empty(after)) return fmt::format("  ~ {}: removes {}\n", path, value_text(before));
+  }
   if (!before.is_null() && !after.is_null()) {
     return fmt::format("  ~ {}: {} -> {}\n", path, value_text(before), value_text(after));
   }
