@@ -426,6 +426,34 @@ class UpdateWith040Test(AgentsTest):
         self.assertRegex(self.command_of(MUSTER, "logs", "web", "-t"), "Z hello")
 
 
+class DowngradeTest(AgentsTest):
+    def test_the_guides_steps_do_not_leave_programs_stopped_if_the_release_cannot_read_the_database(self):
+        self.start_pair(MUSTER, MUSTER)
+        slave = self.add("b", MUSTER, "--server", self.server).start()
+        self.server.servers = slave.servers = self.agent.servers = [self.server, slave]
+        self.command_of(MUSTER, "run", "web", "--copies", 3, "--stable", "100ms", "--", "./web", "red")
+        self.command_of(MUSTER, "nodes", "revoke", "stolen")
+        database = self.server.data / "registry"
+        self.assertIn("format 2", self.command_of(RELEASED, "db", "check", database, status=1))
+        self.command_of(MUSTER, "db", "export", database, "grid.json")
+        self.command_of(RELEASED, "db", "import", "grid.json", "registry.new")
+
+        for agent in (slave, self.server):
+            self.assertEqual(agent.stop(), 0)
+            self.install(agent, RELEASED)
+            (agent.data / "registry").rename(agent.data / "registry.old")
+        (self.folder / "registry.new").rename(database)
+        shutil.copy2(self.server.data / "registry.old/revocations", database)
+        self.server.start(wait=False)
+        slave.start()
+        self.assertEqual(self.agent.stop(), 0)
+        self.install(self.agent, RELEASED)
+        self.agent.start()
+        self.assertEqual([copy["arguments"] for copy in self.copies(3).values()], [["red"]] * 3)
+        self.assertIn("3 of 3 passing", self.command_of(RELEASED, "run", "web", "--keep", "--", "./web", "blue"))
+        self.assertEqual([one["name"] for one in slave.api(self.server.token).get("/revocations")], ["stolen"])
+
+
 class GoingBackTo040Test(AgentsTest):
     def test_a_reload_into_the_release_is_refused_but_a_restart_goes_back(self):
         self.start_pair(MUSTER, MUSTER)
