@@ -5,6 +5,7 @@ import fcntl
 import os
 import pathlib
 import pty
+import pwd
 import re
 import shutil
 import signal
@@ -14,6 +15,7 @@ import tempfile
 import unittest
 
 import Ice
+from support.commands import muster
 from support.grid import MUSTER, PATIENCE_S, wait_until
 from support.ice_client import admin_session, communicator, locator_of
 from support.nodes import is_alive
@@ -131,6 +133,21 @@ class RunTest(DevTest):
                 self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
 
+    def test_a_restart_neither_deletes_added_servers_nor_mistakes_the_promoted_master(self):
+        options = ("--data", self.data, "--port", str(free_ports(32)))
+        login = f"--Ice.Config={self.data}/client.conf"
+        with Run(*options) as run:
+            run.wait_ready(5)
+            muster("app", "sync", login, f"{SOURCES}/examples/grid/hello.xml", f"folder={SOURCES}/examples/grid",
+                   f"user={pwd.getpwuid(os.getuid()).pw_name}", "second")
+            self.assertIn(f"muster app remove web {login}\n", muster("run", "web", login, "--copies", "3"))
+            muster("replicas", "promote", "slave-1", login)
+            self.assertEqual(run.press_ctrl_c(), 130)
+        with Run(*options) as run:
+            run.wait_ready(5)
+            self.assertRegex(muster("servers", "list", login), r"(?s)hello-2 .*web-3 +node-1 +active")
+            run.wait_line(f"kill -9 {int(self.read('slave-1', 'pid'))}$")
+
     def test_the_suggested_commands_start_the_server_with_and_without_the_master(self):
         first_port = free_ports(32)
         with Run("--data", self.data, "--port", str(first_port)) as run:
@@ -236,7 +253,7 @@ class RefusalTest(DevTest):
         first_port = str(free_ports(3))
         for options in ([], ["--cluster"]):
             result = dev("run", *options, "--data", self.data, "--port", first_port, MUSTER_BIN=self.data)
-            self.assert_refused(result, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
+            self.assert_refused(result, 1, f"no program muster in the directory {self.data}", "MUSTER_BIN")
 
 
 class SelectionTest(DevTest):

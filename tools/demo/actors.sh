@@ -26,7 +26,7 @@ start_actor_nodes() {
   for i in "${!actor_nodes[@]}"; do
     name=${actor_nodes[i]} commands="register checkout till"
     ((i != 0)) || commands+=$'\nsubscribe checkout'
-    mkdir -p "$data/$name" || die "cannot make the directory $data/$name"
+    mkdir -p "$data/$name" || die "cannot create the directory $data/$name"
     log_of["$name"]=$data/$name/log
     exec_detached "$muster" receptionist --stay --name "$name" --listen "127.0.0.1:${actor_ports[i]}" \
       --cluster.seeds="$actor_seeds" <<<"$commands" >"${log_of["$name"]}" 2>&1 &

@@ -7,7 +7,7 @@ dns_offset=30
 # Each start rewrites a replica's configuration, so that it matches the options.
 write_replica_config() { # write_replica_config NAME PORT
   local name=$1 port=$2 folder=$data/$1
-  mkdir -p "$folder" || die "cannot make the folder $folder"
+  mkdir -p "$folder" || die "cannot create the directory $folder"
   {
     echo "# Written by ./dev run at each start."
     echo "IceGrid.InstanceName=MusterGrid"
@@ -30,7 +30,7 @@ write_replica_config() { # write_replica_config NAME PORT
 }
 
 write_node_config() {
-  mkdir -p "$data/node-1" || die "cannot make the folder $data/node-1"
+  mkdir -p "$data/node-1" || die "cannot create the directory $data/node-1"
   cat >"$data/node-1/node.conf" <<TXT
 # Written by ./dev run at each start.
 Ice.Default.Locator=$locator
@@ -86,6 +86,27 @@ start_program() { # start_program NAME VERB
   echo $! >"$data/$1/pid"
 }
 
+# An example that is already deployed keeps the user's changes, unless the checkout has moved.
+deploy_examples() {
+  local login=--Ice.Config=$data/client.conf deployed=''
+  if grep -qsxF "$PWD" "$data/checkout"; then deployed=$("$muster" app list "$login"); fi
+  grep -qE '^Hello( |$)' <<<"$deployed" ||
+    "$muster" app sync "$login" examples/grid/hello.xml "folder=$PWD/examples/grid" "user=$(id -un)" >/dev/null ||
+    die "cannot deploy examples/grid/hello.xml"
+  if grep -qE '^web( |$)' <<<"$deployed"; then
+    "$muster" run web "$login" --keep >/dev/null || true # waits for the copies, or says why they fail
+  else
+    "$muster" run web "$login" --copies 2 --check /health --as "$(id -un)" -- examples/web --port '{port}' >/dev/null ||
+      die "cannot run examples/web"
+  fi
+  echo "$PWD" >"$data/checkout"
+}
+
+# The user may have promoted a slave in an earlier run.
+current_master() {
+  "$muster" replicas list --Ice.Config="$data/client.conf" | awk '$2 == "master" { print tolower($1) }'
+}
+
 run_registry() { # run_registry REPLICAS PORT
   local replicas=$1 port=$2 names=(master) ports=() name i offset
   for ((i = 1; i < replicas; ++i)); do names+=("slave-$i"); done
@@ -116,10 +137,7 @@ run_registry() { # run_registry REPLICAS PORT
   write_node_config
   start_program node-1 node
   wait_until_ready node-1 node_answers
-  "$muster" app sync --Ice.Config="$data/client.conf" examples/grid/hello.xml "folder=$PWD/examples/grid" \
-    "user=$(id -un)" >/dev/null || die "cannot deploy examples/grid/hello.xml"
-  "$muster" run web --Ice.Config="$data/client.conf" --copies 2 --check /health --as "$(id -un)" -- \
-    examples/web --port '{port}' >/dev/null || die "cannot run examples/web"
+  deploy_examples
   wait_until_ready "${actor_nodes[0]}" are_actors_listed
   echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (to change things, log in with any name)"
   ((replicas == 1)) || echo "Each replica serves it, for example at http://127.0.0.1:$((ports[-1] + http_offset))/ui/"
@@ -134,7 +152,7 @@ run_registry() { # run_registry REPLICAS PORT
 }
 
 print_things_to_try() { # print_things_to_try LAST_PORT REPLICA...
-  local tool login client suggestion_2 last_port=$1 dig="dig @127.0.0.1 -p $(($1 + dns_offset)) +short"
+  local tool login client master suggestion_2 last_port=$1 dig="dig @127.0.0.1 -p $(($1 + dns_offset)) +short"
   local curl='curl -s'
   [ -z "${http_proxy:-}${all_proxy:-}${ALL_PROXY:-}" ] || curl+=' --noproxy 127.0.0.1'
   shift
@@ -142,8 +160,9 @@ print_things_to_try() { # print_things_to_try LAST_PORT REPLICA...
   printf -v login -- '--Ice.Config=%q' "$data/client.conf"
   printf -v client '%q --Ice.Config=%q' "$PWD/examples/grid/client.py" "$data/client.conf"
   if (($# > 1)); then
+    master=$(current_master) || true
     suggestion_2="Kill the master, stop the server and call again. The slave asks the node to start the server.
-       kill -9 ${pid_of[master]}
+       kill -9 ${pid_of[${master:-master}]}
        $tool servers stop hello-1 $login
        $client"
   else
@@ -168,9 +187,9 @@ Five things to try, in another terminal:
   4. Three cluster nodes offer the key "checkout". Find their actors, and kill one of the nodes:
        ICE_CONFIG= $tool receptionist find checkout --seed 127.0.0.1:${actor_ports[0]}
        kill -9 ${pid_of[${actor_nodes[-1]}]}
-     A subscriber prints its new listing here, and the console's Cluster page shows that node as unreachable.
-  5. Press Ctrl-C here and start again with the same command. Your data is still there; only the two examples are
-     deployed anew.
+     A subscriber prints its new listing here, and the console shows that node as unreachable:
+     http://127.0.0.1:$((last_port + http_offset))/ui/#/cluster
+  5. Press Ctrl-C here and start again with the same command. Your data is still there.
 
 TXT
 }

@@ -25,7 +25,7 @@ programs() {
   [ -n "${MUSTER_BIN:-}" ] || build_programs "$@"
   bin=$(readlink -m "${MUSTER_BIN:-build/release/bin}")
   muster=$bin/muster
-  [ -x "$muster" ] || die "there is no program muster in the folder $bin, which MUSTER_BIN names"
+  [ -x "$muster" ] || die "there is no program muster in the directory $bin, which MUSTER_BIN names"
 }
 
 port_in_use() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
@@ -37,7 +37,7 @@ need_free_port() {
 # Creates $data, and makes its path absolute. The programs inherit the lock, so it lasts until they have all exited.
 lock_data() {
   local lock
-  mkdir -p "$data" || die "cannot make the folder $data"
+  mkdir -p "$data" || die "cannot create the directory $data"
   data=$(readlink -f "$data")
   exec {lock}<"$data"
   flock --wait 2 "$lock" || die "another ./dev run uses $data; stop it, or choose another directory with --data DIR"

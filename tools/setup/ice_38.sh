@@ -1,6 +1,6 @@
 # The programs of Ice 3.8, for the tests with peers. ./dev sources this file.
 
-# Sets MUSTER_ICE_38 to a folder with python3, icegridadmin and glacier2router, unless it is already set. Only Debian
+# Sets MUSTER_ICE_38 to a directory with python3, icegridadmin and glacier2router, unless it is already set. Only Debian
 # unstable has them. They are unpacked with all their libraries, so the machine's own packages do not change.
 need_ice_38() {
   [ -z "${MUSTER_ICE_38:-}" ] || return 0
@@ -10,7 +10,7 @@ need_ice_38() {
   ! has_apt || has_package_lists || fetch_package_lists
   # shellcheck disable=SC2016 # apt expands it
   archive=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 2>/dev/null | sed -n 1p) || true
-  [ -n "$archive" ] || die "this machine is no Debian, so set MUSTER_ICE_38 to a folder with python3, icegridadmin and glacier2router of Ice 3.8"
+  [ -n "$archive" ] || die "this machine is no Debian, so set MUSTER_ICE_38 to a directory with python3, icegridadmin and glacier2router of Ice 3.8"
   rm -rf "$folder"
   mkdir -p "$folder"/{lists/partial,archives/partial,bin}
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $archive unstable main" >"$folder/sources.list"

@@ -163,13 +163,13 @@ need_test_servers() {
   need_unpacked systemd-resolved systemd-resolved systemd/systemd-resolved
 }
 
-# Sets MUSTER_PEERS to a folder with the programs that Debian lacks, unless the variable is already set.
+# Sets MUSTER_PEERS to a directory with the programs that Debian lacks, unless the variable is already set.
 need_peers() {
   [ -z "${MUSTER_PEERS:-}" ] || return 0
   export MUSTER_PEERS=$PWD/build/peers/bin
   [ ! -x "$MUSTER_PEERS/kube-apiserver" ] || return 0
   command -v micromamba >/dev/null ||
-    die "install micromamba, or set MUSTER_PEERS to a folder with consul 1.7.3, traefik, prometheus, kube-apiserver and kubectl"
+    die "install micromamba, or set MUSTER_PEERS to a directory with consul 1.7.3, traefik, prometheus, kube-apiserver and kubectl"
   run_logged "Installing the peers from conda-forge" build/log/peers.log \
     micromamba create -y -p "$PWD/build/peers" -c conda-forge consul=1.7.3 traefik prometheus kubernetes-{server,client}
 }

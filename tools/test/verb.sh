@@ -16,7 +16,7 @@ that was left out.
   plain-cmake      builds, tests and installs a copy with plain CMake and Make, in an imitation of Ubuntu 24.04 in a
                    company's container. It needs micromamba
   GROUP            runs only these groups of long tests, which are otherwise left out:
-                     seeds         some hundred more seeds of each simulation, and the tests that plant defects in them
+                     seeds         several hundred more seeds of each simulation, and the tests that inject bugs into them
                      upgrades      users' programs of earlier releases, and this build beside the released muster. That
                                    is built once from the git history, and kept in ~/.cache/muster
                      peers         Consul, Traefik, Prometheus, Kubernetes and OpenTelemetry from conda-forge, by micromamba;
@@ -26,7 +26,7 @@ that was left out.
                      packages      the Debian packages; and, for root, the tarball on Debian 13 and the units under systemd
   --all            adds all groups but peers, and two builds: asan (address and undefined behaviour sanitizers) runs most
                    tests, and tsan (thread sanitizer) those that start threads without Ice's run time.
-                   ".ci/run --all" runs the same tests in stages, and goes on after an interruption
+                   ".ci/run --all" runs the same tests in stages, and resumes after an interruption
   --peers          adds the group peers. With --all it also adds the build library: muster::actors alone, with
                    conda-forge's newest g++, fmt and Boost
   --added          with --all, runs only what --all and --peers add
