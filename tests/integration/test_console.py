@@ -15,6 +15,7 @@ from support.grid import wait_until
 from support.services import ServiceTest, plain_server, ttl, wait_equal
 from support.takeover import KEY, PATIENT, arbiter_properties
 
+IS_CUT = "return [...document.querySelectorAll('html, .sideways, td')].some(e => e.scrollWidth > e.clientWidth)"
 PAGES = ("overview", "services", "servers", "nodes", "applications", "replicas", "cluster", "events")
 
 
@@ -98,6 +99,14 @@ class ConsoleTest(ServiceTest):
         self.page.click("node1", "table[aria-label=instances]")
         self.page.wait_text("node1", "h1")
 
+    def test_an_instances_address_is_not_cut_off_at_1280_pixels(self):
+        self.start_replicas()
+        self.agent.register("web-1", Address="127.100.100.100", Port=28080)
+        self.page.resize(1280, 800)
+        self.open("services", "web")
+        self.page.wait_text("127.100.100.100:28080", "tbody")
+        self.assertFalse(self.page.execute_script(IS_CUT))
+
     def test_events_are_not_cut_off_at_1280_pixels_and_scrolling_reaches_the_oldest(self):
         self.start_replicas()
         for number in range(100):
@@ -105,8 +114,7 @@ class ConsoleTest(ServiceTest):
         self.page.resize(1280, 800)
         self.open("events")
         self.page.wait_text("-99-end", "tbody")
-        is_cut = "return [...document.querySelectorAll('html, .sideways, td')].some(e => e.scrollWidth > e.clientWidth)"
-        self.assertFalse(self.page.execute_script(is_cut))
+        self.assertFalse(self.page.execute_script(IS_CUT))
         scroll_down = "scrollTo(0, 1e9); return document.body.innerText"
         wait_until(lambda: "-0-end" in self.page.execute_script(scroll_down), "the oldest event is shown")
 

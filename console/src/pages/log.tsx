@@ -55,7 +55,7 @@ export function Log({ server, files }: { server: string; files: string[] }): Rea
         hidden={!text && !!failure}
         onScroll={({ currentTarget: box }) => setFollows(box.scrollHeight - box.scrollTop - box.clientHeight < 20)}
       >
-        {text || "Nothing is written yet."}
+        {text || "This log is empty."}
       </pre>
     </Card>
   );

@@ -32,7 +32,7 @@ const columnsOf = (service: string): Column<Instance>[] => [
     cell: (one) => <a href={href("services", service, { instance: keyOf(one) })}>{one.id}</a>,
   },
   { title: "Node", width: "12%", value: ({ node }) => node, cell: nodeOf },
-  { title: "Address", value: addressOf, cell: (one) => <code>{addressOf(one)}</code> },
+  { title: "Address", width: "12.5rem", value: addressOf, cell: (one) => <code>{addressOf(one)}</code> },
   { title: "Source", width: "7rem", value: ({ source }) => source },
   {
     title: "Since",
@@ -40,7 +40,7 @@ const columnsOf = (service: string): Column<Instance>[] => [
     value: ({ since }) => since,
     cell: ({ since }) => <Ago time={since} />,
   },
-  { title: "Reason", width: "20%", value: ({ reason }) => reason },
+  { title: "Reason", value: ({ reason }) => reason },
 ];
 
 function InstanceActions({ instance, service }: { instance: Instance; service: string }): ReactElement {

@@ -89,7 +89,7 @@ export const Empty = ({
 export const Missing = ({ page, name }: { page: string; name: string }): ReactElement => (
   <Page title={name} parent={[page]}>
     <Card>
-      <Empty title="Nothing has this name now">This page fills in by itself if that changes.</Empty>
+      <Empty title="Not found">Nothing with this name exists. This page updates if that changes.</Empty>
     </Card>
   </Page>
 );

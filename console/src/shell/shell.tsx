@@ -94,7 +94,7 @@ function Lost({ since }: { since: string }): ReactElement {
     <div className="note warn lost row">
       <strong role="alert">Replica {caller.replica} does not answer.</strong>
       <span>
-        This picture is old: contact was lost <Ago time={since} />. Trying again…
+        This page is stale: contact was lost <Ago time={since} />. Trying again…
       </span>
       {others.map((one) => (
         <a key={one.name} href={consoleOf(one)}>
