@@ -14,6 +14,7 @@ from support.proxies import fetch
 ROOT = os.environ["MUSTER_ARM_ROOT"]
 BUILD = Path(os.environ["MUSTER_BUILD"]) / "arm"
 QEMU = ("qemu-aarch64", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={ROOT}/usr/lib/aarch64-linux-gnu")
+GREETER, GUEST = "sample-receptionist-1", "sample-guests-1"
 SETTINGS = {
     "CMAKE_SYSTEM_NAME": "Linux", "CMAKE_SYSTEM_PROCESSOR": "aarch64", "CMAKE_CXX_COMPILER": "aarch64-linux-gnu-g++",
     "CMAKE_CROSSCOMPILING_EMULATOR": ";".join(QEMU), "CMAKE_FIND_ROOT_PATH": ROOT,
@@ -29,26 +30,32 @@ def run(*command):
     return result.stdout
 
 
+def on_arm(name, *arguments):
+    return Program(*QEMU, str(BUILD / "bin" / name), *arguments)
+
+
+def on_x86(name, *arguments):
+    return Program(os.path.join(os.environ["MUSTER_CLIENTS"], name), *arguments)
+
+
 class ArmTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         run("cmake", "-G", "Ninja", "-S", SOURCES, "-B", BUILD,
             *(f"-D{key}={value}" for key, value in SETTINGS.items()))
         jobs = run(SOURCES / "tools/jobs", "compilers").strip()
-        run("ninja", "-C", BUILD, "-j", jobs, "receptionist_test", "sample-receptionist-1")
+        run("ninja", "-C", BUILD, "-j", jobs, "receptionist_test", GREETER, GUEST)
 
     def test_the_tests_of_the_receptionist_pass(self):
         self.assertRegex(run(*QEMU, BUILD / "tests/receptionist_test", "--gtest_brief=1"), r"PASSED +\] \d{3,} tests")
 
     def test_it_calls_and_joins_a_node_on_x86_and_the_other_way_round(self):
-        arm = (*QEMU, str(BUILD / "bin/sample-receptionist-1"))
-        native = (os.path.join(os.environ["MUSTER_CLIENTS"], "sample-receptionist-1"),)
-        for server, caller in ((arm, native), (native, arm)):
+        for server, caller in ((on_arm, on_x86), (on_x86, on_arm)):
             pages = f"127.0.0.1:{free_port()}"
-            seed = self.enterContext(Program(*server, f"--cluster.http={pages}"))
+            seed = self.enterContext(server(GREETER, f"--cluster.http={pages}"))
             address = seed.wait_line("listens: (.+)$", in_errors=True)[1]
-            self.enterContext(Program(*caller, "--guest", "--seed", address)).wait_line("^Hello, world$")
-            self.enterContext(Program(*caller, "--seed", address))
+            self.enterContext(caller(GUEST, "--seed", address)).wait_line("^Hello, guest$")
+            self.enterContext(caller(GREETER, "--seed", address))
             wait_until(lambda: 'registrations{origin="others"} 1' in fetch(f"http://{pages}/metrics"), "it has joined")
 
 
