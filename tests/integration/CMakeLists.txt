@@ -2,8 +2,8 @@
 # and libraries, like a user's client.
 add_custom_target(integration_programs)
 add_custom_target(default_integration_programs) # those that the tests of tests/default.txt need
-add_dependencies(default_integration_programs muster test_server test_service test_member)
-add_dependencies(integration_programs default_integration_programs muster_power_cut test_filters muster_man_pages
+add_dependencies(default_integration_programs muster test_server test_service test_member muster_power_cut)
+add_dependencies(integration_programs default_integration_programs test_filters muster_man_pages
     currency_filter test_arbiter muster_hung_disk)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 

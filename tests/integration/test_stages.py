@@ -51,9 +51,9 @@ class StagesTest(unittest.TestCase):
     def test_a_plain_run_always_runs_the_usual_stages(self):
         for _ in range(2):
             summary = self.run_stages()
-            self.assertEqual(self.calls(), ["check", "docs", "test --no-skips", "test extended --no-skips"])
+            self.assertEqual(self.calls(), ["test --no-skips", "check", "docs", "test extended --no-skips"])
             self.assertEqual([stage for stage in summary if summary[stage] == "passed"],
-                             ["check", "docs", "test", "extended"])
+                             ["test", "check", "docs", "extended"])
 
     def test_all_begins_with_the_sanitizers_and_has_each_group_of_tests(self):
         self.assertEqual(set(self.run_stages("--all").values()), {"passed"})
@@ -83,7 +83,7 @@ class StagesTest(unittest.TestCase):
             self.assertEqual((summary["asan"], summary["tsan"], summary["check"]), ("passed", "interrupted", "due"))
             (self.checkout / "build/tsan").unlink()
             self.run_stages("--all")
-            self.assertEqual(self.calls()[:2], ["test --no-skips tsan", "check"])
+            self.assertEqual(self.calls()[:2], ["test --no-skips tsan", "test --no-skips"])
 
     def test_a_failed_stage_stops_no_other_and_is_due_although_it_had_passed(self):
         self.run_stages("docs")
