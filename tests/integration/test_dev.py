@@ -243,14 +243,14 @@ class RefusalTest(DevTest):
     def test_a_port_in_use_is_named_before_anything_starts(self):
         for options in ([], ["--cluster"]):
             with socket.socket() as listener:
-                first_port = free_ports(2)
+                first_port = free_ports(32)
                 listener.bind(("127.0.0.1", first_port + 1))
                 listener.listen()
                 self.assert_refused(dev("run", *options, "--data", self.data, "--port", str(first_port)), 1,
                                     f"port {first_port + 1} on 127.0.0.1 is in use", "--port P")
 
     def test_a_folder_without_the_programs_is_named(self):
-        first_port = str(free_ports(3))
+        first_port = str(free_ports(32))
         for options in ([], ["--cluster"]):
             result = dev("run", *options, "--data", self.data, "--port", first_port, MUSTER_BIN=self.data)
             self.assert_refused(result, 1, f"no program muster in the directory {self.data}", "MUSTER_BIN")
