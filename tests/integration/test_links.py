@@ -55,7 +55,10 @@ class LinkTest(MemberTest):
         return receiver, sender, proxy
 
     def assert_all_arrive(self, receiver, senders, count):
-        wait_until(lambda: receiver.do("streamed")["handled"] >= count, f"{count} messages are handled")
+        # The timeout applies to each part of a long stream, so that a stall fails the test but a busy machine does not.
+        while (handled := receiver.do("streamed")["handled"]) < count:
+            goal = min(handled + COUNT, count)
+            wait_until(lambda: receiver.do("streamed")["handled"] >= goal, f"{goal} of {count} messages are handled")
         self.assertEqual(receiver.do("streamed"), {"accepted": 0, "handled": count, "out_of_order": 0, "waits": 0})
         self.assertEqual([sender.do("dead-letters") for sender in senders], [0] * len(senders))
 
