@@ -132,13 +132,13 @@ class Debian13Test(unittest.TestCase):
         shutil.copy(SOURCES / "dev", self.root / "muster")
         in_tree(self.root, "apt-get", "update")
         write_files(self.root / "etc/apt/apt.conf.d", {"simulate": 'APT::Get::Simulate "true";\n'})
-        text = re.sub("#.*", "", (SOURCES / "tools/packages.txt").read_text("utf-8"))
+        text = re.sub("[#:].*", "", (SOURCES / "tools/packages.txt").read_text("utf-8"))
         in_tree(self.root, "/muster/dev", "setup", *re.findall(r"\[(.*)\]", text))
         # apt also takes a name that another package provides. But ./dev would then try to install it in each run.
         chosen = re.findall(r"(?m)^Inst (\S+)", (self.root / "muster/build/log/setup.log").read_text("utf-8"))
         present = {*chosen, *in_tree(self.root, "dpkg-query", "--show", "--showformat", "${Package} ").split()}
         rows = [set(row.split()) for row in re.sub(r"\[.*\]", "", text).splitlines() if row.strip()]
-        self.assertEqual([row for row in rows if not row & present], [])
+        self.assertEqual([row for row in rows if row != {"-"} and not row & present], [])
         scripts = "".join(path.read_text("utf-8") for path in (SOURCES / "dev", *SOURCES.glob("tools/*/*.sh")))
         for package in set(re.findall(r"(?m)^ +need_unpacked \S+ (\S+)", scripts)):
             self.assertIn(f"Package: {package}\n", in_tree(self.root, "apt-cache", "show", package))
