@@ -157,7 +157,7 @@ class UnitTests:
     def test_an_agent_without_options_says_so_and_starts_once_it_has_them(self):
         for _ in range(6):  # more than systemd's default allows
             self.assertNotEqual(self.machine.attempt(f"systemctl restart {AGENT}").returncode, 0)
-        wait_until(lambda: "--server to found a grid" in self.machine.run(f"journalctl -n 20 -u {AGENT}"),
+        wait_until(lambda: "--server to create a grid" in self.machine.run(f"journalctl -n 20 -u {AGENT}"),
                    "the journal says what is missing")
         self.start_agent()
 
