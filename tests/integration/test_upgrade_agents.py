@@ -431,7 +431,8 @@ class DowngradeTest(AgentsTest):
         self.start_pair(MUSTER, MUSTER)
         slave = self.add("b", MUSTER, "--server", self.server).start()
         self.server.servers = slave.servers = self.agent.servers = [self.server, slave]
-        self.command_of(MUSTER, "run", "web", "--copies", 3, "--stable", "100ms", "--", "./web", "red")
+        self.command_of(MUSTER, "run", "web", "--copies", 3, "--check", "/health", "--stable", "100ms", "--", "./web",
+                        "red")
         self.command_of(MUSTER, "nodes", "revoke", "stolen")
         database = self.server.data / "registry"
         self.assertIn("format 2", self.command_of(RELEASED, "db", "check", database, status=1))
