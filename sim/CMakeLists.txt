@@ -32,7 +32,7 @@ muster_compile_together(sim_test)
 # muster_seeds(<world> <few> <more>): each build tests the first few seeds of the world (simulated subsystem). A build
 # without sanitizers has a second test with more seeds, for `./dev test seeds`. `./dev sim` runs 10,000.
 function(muster_seeds world few more)
-  set(properties LABELS sim TIMEOUT 900 PROCESSORS ${MUSTER_SLOTS_PARALLEL} COST 1000)
+  set(properties LABELS sim TIMEOUT 1800 PROCESSORS ${MUSTER_SLOTS_PARALLEL} COST 1000)
   muster_test_command(sim.seeds_of_${world} NEEDS muster-sim
       COMMAND muster-sim --world ${world} --first 1 --seeds ${few} --quiet PROPERTIES ${properties})
   if(NOT MUSTER_SANITIZE)

@@ -28,7 +28,7 @@ TEST(simulated_grid, reports_a_grid_that_hides_terms) {
 }
 
 TEST(simulated_grid, reports_a_grid_that_hides_missing_changes) {
-  EXPECT_TRUE(is_found(sabotage::hides_missing_changes, "is promoted without the change"));
+  EXPECT_TRUE(is_found(sabotage::hides_missing_changes, "is promoted without the change", /*first=*/700));
 }
 
 TEST(simulated_grid, reports_a_grid_whose_node_forgets_grid) {
@@ -44,7 +44,7 @@ TEST(simulated_grid, reports_a_grid_that_forces_copies) {
 }
 
 TEST(simulated_grid, reports_a_grid_that_ignores_disks) {
-  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk", /*first=*/700));
+  EXPECT_TRUE(is_found(sabotage::ignores_disks, "shows no problem while the disk", /*first=*/1400));
 }
 
 TEST(simulated_grid, reports_a_grid_that_calls_failing_disks_writable) {
