@@ -33,7 +33,8 @@ inline int free_port() {
     return is_bound;
   };
   std::random_device random;
-  std::uniform_int_distribution<int> port_range{10'100, 19'999};
+  // Processes that start from the data in tests/released connect to some lower and some higher ports.
+  std::uniform_int_distribution<int> port_range{10'100, 13'999};
   for (;;) {
     const int port = port_range(random);
     const std::string name = "muster-test-port-" + std::to_string(port);

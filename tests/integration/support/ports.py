@@ -8,6 +8,9 @@ import socket
 # The kernel picks only higher ports for outgoing connections: see ip_local_port_range in ip(7). Nodes choose
 # ports for their servers from 20000 on.
 _FIRST_PORT, _END_PORT = 10100, 20000
+# The data in tests/released has these ports. A replica or node that starts from it connects to them, and would take
+# another test's replica for one of its own grid. Write the data of a new release with ports below _FIRST_PORT.
+_STORED_PORTS = {*range(14060, 14100), 15939, 17317}
 _reservations = contextlib.ExitStack()
 atexit.register(_reservations.close)
 
@@ -20,8 +23,11 @@ def free_ports(count):
     """
     while True:
         first = random.randrange(_FIRST_PORT, _END_PORT - count)
+        ports = range(first, first + count)
+        if _STORED_PORTS.intersection(ports):
+            continue
         with contextlib.suppress(OSError), contextlib.ExitStack() as sockets:
-            for port in range(first, first + count):
+            for port in ports:
                 sockets.enter_context(socket.socket(socket.AF_UNIX)).bind(f"\0muster-test-port-{port}")
                 for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
                     with socket.socket(socket.AF_INET, kind) as probe:
