@@ -113,6 +113,7 @@ class ReloadTest(test_agent.GridTest):
         self.agent.properties["Ice.StdOut"] = self.folder / "output"
         self.agent.consul.register("w")
         self.agent.write_configuration(self.agent.configuration())
+        self.agent.wait_log("event=serving")
         self.agent.signal(signal.SIGUSR2)
         self.agent.wait_for(lambda: self.agent.log().count("event=serving") == 2, "serves again")
         self.assertIn("status: NOERROR", self.agent.dig("web.service.consul"))

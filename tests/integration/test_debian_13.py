@@ -54,7 +54,11 @@ class Debian13Test(unittest.TestCase):
 
     def start_agent(self, options):
         self.type(f"muster agent {options} >agent.log 2>&1 &")
-        wait_until(lambda: self.type("cat agent.log; grep -q serving agent.log"), "the agent serves")
+        self.wait_served(times=1)
+
+    def wait_served(self, times):
+        wait_until(lambda: self.type(f"cat agent.log; test $(grep -c event=serving agent.log) = {times}"),
+                   f"the agent has finished start number {times}")
 
     def test_the_readmes_agent_runs_a_program(self):
         self.log_in(TOOLS)
@@ -123,7 +127,7 @@ class Debian13Test(unittest.TestCase):
             write_files(self.root / "etc/pki/ca-trust/extracted/pem", {"tls-ca-bundle.pem": certificate})
         self.assert_trusts_only(install)
         self.type("kill -USR2 $!")
-        wait_until(lambda: self.type("test $(grep -c 'serving agent=' agent.log) = 2") == "", "the agent has reloaded")
+        self.wait_served(times=2)
         self.assertNotIn("SSL_CERT", self.environment_of_a_program())
 
     def test_dev_finds_each_package_under_its_name(self):
