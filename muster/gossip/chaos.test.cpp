@@ -160,7 +160,10 @@ class random_faults {
       node.forgotten_self.reset();
       const bool is_reincarnated = node.gossip->reincarnate(incarnation{last_incarnation_}).has_value();
       RC_ASSERT(is_reincarnated);
-      forgotten_by_.erase(name);  // with a new incarnation, a node again accepts the nodes that it had forgotten
+      // With a new incarnation, a node again accepts the nodes that it had forgotten. It has dropped their
+      // registrations, and may get them from a peer that is behind.
+      for (const origin_id& origin : forgotten_by_[name]) last_versions_[name].erase(origin);
+      forgotten_by_.erase(name);
       ever_registered_[make_origin(name, last_incarnation_)] = expected_[name];
       node.id = make_origin(name, last_incarnation_);
       for (const std::string& other : names_) {
@@ -236,6 +239,13 @@ RC_GTEST_PROP(gossip_chaos, converges_and_never_shows_an_impossible_state, ()) {
   const std::string failure = run.converge();
   RC_LOG() << "seed " << seed << ": " << failure;
   RC_ASSERT(failure.empty());
+}
+
+// B forgets A at version 305, takes a new incarnation, and then gets version 304 before 305.
+TEST(gossip_chaos, a_version_seemed_to_decrease_when_a_forgotten_node_was_accepted_again) {
+  random_faults run{5'297'989'438'254'049'680U};
+  run.run_faults(51);
+  EXPECT_EQ(run.converge(), "");
 }
 
 }  // namespace
