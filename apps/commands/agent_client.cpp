@@ -20,10 +20,10 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/curl/http_client.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/root_token.hpp"
 #include "muster/grid/ice/locate/locator_failure.hpp"
-#include "muster/grid/registry/release.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::apps {
@@ -112,7 +112,7 @@ result<api::response> agent_client::greet() {
            .is_admin = member_of_answer(*answer, "right") == "admin",
            .requires_roles = member_of_answer(*answer, "requires_roles") == "true"};
   const auto is_recent = [&](std::string_view field) {
-    return registry::is_at_least(member_of_answer(*answer, field), "0.4");
+    return catalog::is_at_least(member_of_answer(*answer, field), catalog::release_with::changes_over_http);
   };
   peer_.takes_changes = is_recent("version") && (peer_.master.empty() || is_recent("master_version"));
   return answer;

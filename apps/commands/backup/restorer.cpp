@@ -8,8 +8,8 @@
 #include "muster/base/base64.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollback.hpp"
-#include "muster/grid/registry/release.hpp"
 #include "muster/grid/registry/update_policy.hpp"
 
 namespace muster::apps::backup {
@@ -49,7 +49,7 @@ result<boost::json::value> send_application(const restore_step& step, const cata
                                             const operate::api_client& master) {
   operate::pairs parameters{{"allow-down", "true"}};
   auto change = step.changes.front();
-  if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), registry::release_with_strategies)) {
+  if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {
     catalog::omit_strategy(change);
   }
   if (const auto* sync = std::get_if<catalog::sync_application>(&change)) {

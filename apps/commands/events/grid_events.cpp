@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "apps/commands/operate/terminal.hpp"
-#include "muster/grid/registry/release.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {
@@ -30,7 +30,8 @@ result<void> grid_events::include_all_replicas() {
   const auto first = registry_.can_pass_to_master() ? field(replicas.front(), "name") : answering;
   const bool can_name_replicas = std::ranges::all_of(replicas, [&](const auto& replica) {
     const auto name = field(replica, "name");
-    return (name != answering && name != first) || registry::is_at_least(field(replica, "version"), "0.7");
+    return (name != answering && name != first) ||
+           catalog::is_at_least(field(replica, "version"), catalog::release_with::merged_events);
   });
   logs_.front().replica = first;
   if (registry_.can_pass_to_master()) logs_.front().place = {{"at", "master"}};
@@ -39,7 +40,7 @@ result<void> grid_events::include_all_replicas() {
     const auto name = field(replica, "name");
     const auto version = field(replica, "version");
     if (name == first) continue;
-    if (can_name_replicas && (version.empty() || registry::is_at_least(version, "0.7"))) {
+    if (can_name_replicas && (version.empty() || catalog::is_at_least(version, catalog::release_with::merged_events))) {
       logs_.push_back({name, {{"replica", name}}});
     } else {
       warn_of_unread(name, "until all replicas run 0.7.0, that needs --replica");

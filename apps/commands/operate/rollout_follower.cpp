@@ -10,7 +10,7 @@
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/base/shell_word.hpp"
-#include "muster/grid/registry/release.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/entropy.hpp"
 
@@ -28,15 +28,15 @@ void warn_of_left_out(const std::string& program, const json::value& update) {
 
 }  // namespace
 
-bool all_run(const result<json::value>& replicas, std::string_view release) {
-  const auto is_new = [&](const json::value& one) { return registry::is_at_least(field(one, "version"), release); };
+bool all_run(const result<json::value>& replicas, catalog::release release) {
+  const auto is_new = [&](const json::value& one) { return catalog::is_at_least(field(one, "version"), release); };
   return replicas && std::ranges::all_of(replicas->as_array(), is_new);
 }
 
 std::string new_rollout_id(const result<json::value>& replicas) {
   const auto is_master = [](const json::value& one) { return field(one, "role") == "master"; };
   if (!replicas || std::ranges::none_of(replicas->as_array(), is_master)) return {};
-  return all_run(replicas, registry::release_with_rollout_log) ? os::random_uuid().str() : "";
+  return all_run(replicas, catalog::release_with::rollout_log) ? os::random_uuid().str() : "";
 }
 
 result<void> rollout_follower::await(const std::function<result<void>()>& request) {

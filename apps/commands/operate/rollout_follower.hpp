@@ -4,11 +4,12 @@
 #include <string>
 
 #include "apps/commands/operate/api_client.hpp"
+#include "muster/grid/catalog/release.hpp"
 
 namespace muster::apps::operate {
 
 /// Whether this is a list of replicas that all run `release` or a later one.
-[[nodiscard]] bool all_run(const result<json::value>& replicas, std::string_view release);
+[[nodiscard]] bool all_run(const result<json::value>& replicas, catalog::release release);
 /// An id for the parameter `rollout`. `replicas` is the master's list of them. The id is empty without a master, or if
 /// a replica is too old to let another master go on with a rollout.
 [[nodiscard]] std::string new_rollout_id(const result<json::value>& replicas);

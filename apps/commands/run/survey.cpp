@@ -5,7 +5,7 @@
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
-#include "muster/grid/registry/release.hpp"
+#include "muster/grid/catalog/release.hpp"
 
 namespace muster::apps {
 namespace {
@@ -57,13 +57,13 @@ result<void> read_deployed(const operate::api_client& grid, const std::string& n
 
 /// Empty unless the node is known to be too old for the program.
 std::string age_obstacle(const known_node& node, const program_template& program) {
-  const auto predates = [&](std::string_view release) {
-    return !node.version.empty() && !registry::is_at_least(node.version, release);
+  const auto predates = [&](catalog::release release) {
+    return !node.version.empty() && !catalog::is_at_least(node.version, release);
   };
-  if (program.has_environment_file() && predates(registry::release_with_environment_files)) {
+  if (program.has_environment_file() && predates(catalog::release_with::environment_files)) {
     return "is too old for --env-file";
   }
-  if (program.has_named_ports() && predates(registry::release_with_named_ports)) return "is too old for a named port";
+  if (program.has_named_ports() && predates(catalog::release_with::named_ports)) return "is too old for a named port";
   return {};
 }
 
@@ -100,10 +100,10 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
   if (const auto read = *exists ? read_deployed(grid, name, found) : result<void>{}; !read) return fail(read.error());
   // The request may pass through any of the replicas that serve. Only the master knows the version of a missing one.
   const auto replicas = grid.call("GET", {"replicas"});
-  if (!operate::all_run(replicas, registry::release_with_versions)) found.tag.clear();
+  if (!operate::all_run(replicas, catalog::release_with::application_versions)) found.tag.clear();
   found.stores_strategies =
-      operate::all_run(replicas, registry::release_with_strategies) ||
-      operate::all_run(grid.call("GET", {"replicas"}, {{"at", "master"}}), registry::release_with_strategies);
+      operate::all_run(replicas, catalog::release_with::strategies) ||
+      operate::all_run(grid.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies);
   return found;
 }
 

@@ -12,6 +12,7 @@
 #include "muster/grid/catalog/descriptor/slice_types.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/catalog/rollout_log.hpp"
 #include "muster/grid/catalog/tokens.hpp"
@@ -112,9 +113,9 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
                             add_application, sync_application, update_application, remove_application, set_rollout,
                             remove_rollout, change_services, put_token, remove_token, record_rollout>;
 
-/// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do, or if the
-/// change can succeed only after one that needed such a version.
-[[nodiscard]] std::string_view version_needed_for(const change& change);
+/// The first version of Muster that understands such a change. It is `any_release` if all do, or if the change can
+/// succeed only after one that needed such a version.
+[[nodiscard]] release version_needed_for(const change& change);
 /// Takes the update strategy out of a change, for replicas before 0.7.0.
 void omit_strategy(change& change);
 

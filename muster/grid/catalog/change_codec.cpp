@@ -242,24 +242,29 @@ void omit_strategy(change& proposed) {
   }
 }
 
-std::string_view version_needed_for(const change& proposed) {
-  if (const auto* added = std::get_if<add_application>(&proposed)) return added->strategy ? "0.7" : "";
-  if (const auto* synced = std::get_if<sync_application>(&proposed)) return synced->strategy ? "0.7" : "";
-  if (std::holds_alternative<put_token>(proposed)) return "0.3";
+release version_needed_for(const change& proposed) {
+  if (const auto* added = std::get_if<add_application>(&proposed)) {
+    return added->strategy ? release_with::strategies : any_release;
+  }
+  if (const auto* synced = std::get_if<sync_application>(&proposed)) {
+    return synced->strategy ? release_with::strategies : any_release;
+  }
+  if (std::holds_alternative<put_token>(proposed)) return release_with::tokens;
   if (const auto* services = std::get_if<change_services>(&proposed)) {
-    if (needs_second_format(services->edit)) return "0.3";
+    if (needs_second_format(services->edit)) return release_with::second_service_format;
     // Health and removals go on even if an old replica turns up. It can join once the last instance is gone.
     const auto* judged = std::get_if<judge_adapter>(&services->edit);
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
-    return withdraws || std::holds_alternative<register_instance>(services->edit) ? "0.2" : "";
+    return withdraws || std::holds_alternative<register_instance>(services->edit) ? release_with::services
+                                                                                  : any_release;
   }
-  if (std::holds_alternative<record_rollout>(proposed)) return "0.6";
+  if (std::holds_alternative<record_rollout>(proposed)) return release_with::rollout_log;
   if (const auto* rolled = std::get_if<set_rollout>(&proposed)) {
-    if (rolled->rollout->strategy) return "0.7";
-    if (rolled->record) return "0.6";
-    return rolled->rollout->stable_time != duration{} ? "0.5" : "0.2";
+    if (rolled->rollout->strategy) return release_with::strategies;
+    if (rolled->record) return release_with::rollout_log;
+    return rolled->rollout->stable_time != duration{} ? release_with::stable_time : release_with::rollouts;
   }
-  return std::holds_alternative<remove_rollout>(proposed) ? "0.2" : "";
+  return std::holds_alternative<remove_rollout>(proposed) ? release_with::rollouts : any_release;
 }
 
 }  // namespace muster::catalog

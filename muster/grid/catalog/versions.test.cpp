@@ -135,9 +135,9 @@ TEST(update_strategies, have_their_golden_bytes_and_can_be_omitted_for_older_rep
   for (const auto& [name, encoded] : file) {
     auto decoded = decode(encoded).value();
     EXPECT_EQ(encode(decoded), encoded) << name;
-    EXPECT_EQ(version_needed_for(decoded), "0.7") << name;
+    EXPECT_EQ(version_needed_for(decoded), release_with::strategies) << name;
     omit_strategy(decoded);
-    EXPECT_LT(version_needed_for(decoded), "0.7") << name;
+    EXPECT_LT(version_needed_for(decoded), release_with::strategies) << name;
   }
 }
 

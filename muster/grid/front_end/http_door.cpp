@@ -145,7 +145,8 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   const bool is_for_master = needs.kind == api::route_kind::change || (is_promotion && !state->master_name.empty());
   const bool is_for_successor = !successor.empty() && successor != replica_.settings.replica_name;
   if ((is_for_master || is_for_successor) && state->role == replication::role::slave) {
-    const auto understood = state->check_master_runs(sender.is_root ? "0.6" : needs.since);
+    const auto understood =
+        state->check_master_runs(sender.is_root ? catalog::release_with::forwarded_root_requests : needs.since);
     if (!understood) return responder_of(exchange)(api::to_response(understood.error()));
     return to_master_(sender, asked, responder_of(exchange));
   }

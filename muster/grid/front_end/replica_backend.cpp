@@ -33,7 +33,7 @@ void replica_backend::confirm(const api::responder& done) {
   if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
   // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of an
   // older master, which knows no such request, is a confirmation too.
-  const bool refusal_confirms = !replica_.service.current()->check_master_runs("0.3");
+  const bool refusal_confirms = !replica_.service.current()->check_master_runs(catalog::release_with::consistent_reads);
   to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done, refusal_confirms](const api::response& answer) {
     done(refusal_confirms && answer.status <= 403 ? api::response{} : answer);
   });
@@ -78,7 +78,9 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
 void replica_backend::forward(const api::credentials& sender, const api::request& asked,
                               const catalog::service_edit& wanted, const api::responder& done) const {
   const auto current = replica_.service.current();
-  if (const auto understood = current->check_master_runs(needs_second_format(wanted) ? "0.3" : "0.2"); !understood) {
+  const auto needed =
+      needs_second_format(wanted) ? catalog::release_with::second_service_format : catalog::release_with::services;
+  if (const auto understood = current->check_master_runs(needed); !understood) {
     return done(consul::refusal_of(understood.error()));
   }
   if (!services::is_renewal(current->view.state, wanted)) return to_master_(sender, asked, done);

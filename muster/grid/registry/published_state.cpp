@@ -1,12 +1,12 @@
 #include "muster/grid/registry/published_state.hpp"
 
-#include "muster/grid/registry/release.hpp"
+#include "muster/grid/catalog/release.hpp"
 
 namespace muster::registry {
 
-result<void> published_state::check_master_runs(std::string_view needed) const {
+result<void> published_state::check_master_runs(catalog::release needed) const {
   const auto* master = replicas->find(master_name);
-  if (master == nullptr || is_at_least(master->condition.version, needed)) return {};
+  if (master == nullptr || catalog::is_at_least(master->condition.version, needed)) return {};
   return fail(errc::incompatible, "the master is too old for this request; upgrade it");
 }
 namespace {

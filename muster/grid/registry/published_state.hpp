@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/locator/view.hpp"
@@ -106,9 +107,8 @@ struct published_state {
            !is_stalled;
   }
 
-  /// Fails with `incompatible` if the master has announced a version before `needed`, such as "0.3". Succeeds if there
-  /// is no master.
-  [[nodiscard]] result<void> check_master_runs(std::string_view needed) const;
+  /// Fails with `incompatible` if the master has announced a version before `needed`. Succeeds if there is no master.
+  [[nodiscard]] result<void> check_master_runs(catalog::release needed) const;
 
   /// As the argument of a client, `Master` means the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
-#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 namespace {
@@ -187,14 +187,14 @@ void publisher::show_stall(std::shared_ptr<const published_state> seen, const st
   current_.compare_exchange_strong(seen, std::move(state));
 }
 
-result<void> publisher::check_all_run(const std::string& needed) const {
-  if (needed.empty()) return {};
+result<void> publisher::check_all_run(catalog::release needed) const {
+  if (needed == catalog::any_release) return {};
   for (const auto& replica : replica_views()) {
-    if (replica.name == name_ || is_at_least(replica.condition.version, needed)) continue;
+    if (replica.name == name_ || catalog::is_at_least(replica.condition.version, needed)) continue;
     return fail(errc::incompatible,
                 "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
                 "replicas forget`",
-                needed, replica.name);
+                catalog::to_string(needed), replica.name);
   }
   return {};
 }
@@ -303,7 +303,7 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
     view_of(replica.published.name, active).undecided_tail = replica.undecided_tail;
     view_of(replica.published.name, active).ignores_revocations =
         !own_endpoints_.revoked.empty() && replica.published.name != name_ &&
-        !is_at_least(replica.condition.version, release_with_revocations);
+        !catalog::is_at_least(replica.condition.version, catalog::release_with::revocations);
   }
   return views;
 }

@@ -67,8 +67,8 @@ class publisher {
   [[nodiscard]] std::vector<problems::replica_view> all_replicas() const;
   /// Adds the replicas that this one remembers, unless `views` has them.
   void add_inactive_replicas(std::vector<problems::replica_view>& views) const;
-  /// Fails with `incompatible` unless all other replicas run at least the release `needed`, such as "0.3".
-  [[nodiscard]] result<void> check_all_run(const std::string& needed) const;
+  /// Fails with `incompatible` unless all other replicas run at least the release `needed`.
+  [[nodiscard]] result<void> check_all_run(catalog::release needed) const;
 
  private:
   /// Returns nothing if this replica has never met a master.

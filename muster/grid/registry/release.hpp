@@ -1,22 +1,14 @@
 #pragma once
 
-#include <cstring>
-#include <string>
 #include <string_view>
+
+#include "muster/grid/catalog/release.hpp"
 
 namespace muster::registry {
 
-inline constexpr std::string_view release_with_revocations = "0.5";
-inline constexpr std::string_view release_with_versions = "0.5";
-inline constexpr std::string_view release_with_rollout_log = "0.6";
-inline constexpr std::string_view release_with_environment_files = "0.5";
-inline constexpr std::string_view release_with_named_ports = "0.6";
-inline constexpr std::string_view release_with_strategies = "0.7";
-
-/// Whether the version that a process has announced is the release `needed`, such as "0.3", or a later one. Release
-/// 0.1.0 announces none.
-[[nodiscard]] inline bool is_at_least(const std::string& announced, std::string_view needed) {
-  return ::strverscmp(announced.c_str(), std::string{needed}.c_str()) >= 0;
+/// Like `catalog::is_at_least`, with `needed` as "MAJOR.MINOR".
+[[nodiscard]] inline bool is_at_least(std::string_view announced, std::string_view needed) {
+  return catalog::is_at_least(announced, catalog::parse_release(needed));
 }
 
 }  // namespace muster::registry

@@ -2,14 +2,14 @@
 
 #include <set>
 
-#include "muster/grid/registry/release.hpp"
+#include "muster/grid/catalog/release.hpp"
 
 namespace muster::registry {
 namespace {
 
 pending_daemon::reason reason_of(bool is_connected, const std::string& version) {
   using enum pending_daemon::reason;
-  if (!is_at_least(version, release_with_revocations)) return too_old;
+  if (!catalog::is_at_least(version, catalog::release_with::revocations)) return too_old;
   return is_connected ? unconfirmed : absent;
 }
 

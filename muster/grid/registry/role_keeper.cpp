@@ -5,9 +5,9 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/lineage/comparison.hpp"
 #include "muster/grid/node/protocol/histories.hpp"
-#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 
@@ -58,9 +58,11 @@ void role_keeper::promote(const std::string& name, bool force, change_done answe
 }
 
 void role_keeper::promote_here(const std::string& name, bool force, const change_done& answer) {
-  if (const auto checked = ports_.publisher.check_all_run("0.2"); !checked) return answer(fail(checked.error()));
+  if (const auto checked = ports_.publisher.check_all_run(catalog::release_with::online_promotion); !checked) {
+    return answer(fail(checked.error()));
+  }
   if (ports_.publisher.current()->accepts_changes && !ports_.publisher.own_endpoints().driven_rollouts.empty() &&
-      !ports_.publisher.check_all_run(std::string{release_with_rollout_log})) {
+      !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
     return answer(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
   }
   if (!force && would_replace_master(name)) {
@@ -119,7 +121,9 @@ result<void> role_keeper::check_against_old_nodes() const {
   const auto state = ports_.publisher.current();
   for (const auto& server : state->nodes.leaving_servers) {
     const auto* node = state->nodes.nodes.find(server.node);
-    const bool is_old = node != nullptr && (!node->condition || !is_at_least(node->condition->daemon.version, "0.5"));
+    const bool is_old =
+        node != nullptr && (!node->condition || !catalog::is_at_least(node->condition->daemon.version,
+                                                                      catalog::release_with::missing_change_reports));
     if (!is_old || server.status.state != node_protocol::server_state::active) continue;
     return fail(errc::conflict,
                 "'{}' stays a slave: it lacks the deployment of server '{}', which node '{}' runs; promote a replica "

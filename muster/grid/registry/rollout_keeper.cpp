@@ -6,8 +6,8 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollback.hpp"
-#include "muster/grid/registry/release.hpp"
 #include "muster/grid/registry/rollout_driver.hpp"
 
 namespace muster::registry {
@@ -100,7 +100,7 @@ void rollout_keeper::restart(const requester& caller, const std::vector<std::str
   post_change(answer, [=, this] {
     const rollout_view grid{replica_, /*target=*/nullptr};
     const auto plan = [&] { return rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid); };
-    begin(caller, replica_.check_all_run(release_with_rollout_log).and_then(plan), /*update=*/{}, answer);
+    begin(caller, replica_.check_all_run(catalog::release_with::rollout_log).and_then(plan), /*update=*/{}, answer);
   });
 }
 
@@ -193,7 +193,7 @@ void rollout_keeper::sign(rollout::record& record, const requester& caller) cons
   if (state->view.state.rollouts().get(record.id) != nullptr) return;
   record.begun_ms = owner_.ports_.wall_clock_ms();
   if (record.id.empty()) record.id = owner_.ports_.make_uuid();
-  if (!replica_.check_all_run(release_with_rollout_log)) record.id.clear();
+  if (!replica_.check_all_run(catalog::release_with::rollout_log)) record.id.clear();
 }
 
 void rollout_keeper::refuse_after_barrier(error cause, const done& answer) {

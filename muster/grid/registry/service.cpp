@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/new_descriptors.hpp"
-#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 namespace {
@@ -20,7 +20,8 @@ std::string format_endpoints(byte_view encoded) {
 
 bool cannot_rejoin(byte_view encoded) {
   const auto endpoints = decode_replica_endpoints(encoded);
-  return endpoints && !endpoints->condition.version.empty() && !is_at_least(endpoints->condition.version, "0.6");
+  return endpoints && !endpoints->condition.version.empty() &&
+         !catalog::is_at_least(endpoints->condition.version, catalog::release_with::rejoin);
 }
 
 bool is_short_of_room(byte_view encoded) {
@@ -52,7 +53,7 @@ result<void> check_feature(const deployment::server_feature& feature, const cata
   for (const auto& node : state->nodes.seen_nodes) {
     if (node.protocol_version < feature.protocol_version) old_nodes.emplace(node.id());
   }
-  auto replicas_are_new = published.check_all_run(std::string{feature.release});
+  auto replicas_are_new = published.check_all_run(feature.release);
   if (replicas_are_new && old_nodes.empty()) return {};
   for (const auto& node : nodes_that_need(feature, change, state->view.state)) {
     if (!replicas_are_new) return replicas_are_new;
@@ -325,17 +326,16 @@ void service::propose_here(catalog::change change, change_done done) {
                      "applications cannot change during the move from IceGrid, because its nodes would delete the "
                      "servers that its registry does not know; finish the move first"));
   }
-  if (deploys(change) && !check_all_run(release_with_strategies)) catalog::omit_strategy(change);
-  const auto checked = publisher_.check_all_run(std::string{catalog::version_needed_for(change)});
+  if (deploys(change) && !check_all_run(catalog::release_with::strategies)) catalog::omit_strategy(change);
+  const auto checked = publisher_.check_all_run(catalog::version_needed_for(change));
   if (!checked) return done(fail(checked.error()));
-  if (const auto all_are_new = deploys(change) ? publisher_.check_all_run("0.3") : result<void>{}; !all_are_new) {
-    if (deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
-  }
   if (deploys(change)) {
+    const auto all_are_new = publisher_.check_all_run(catalog::release_with::extended_descriptors);
+    if (!all_are_new && deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
     for (const auto& feature : deployment::server_features) {
       if (const auto usable = check_feature(feature, change, publisher_); !usable) return done(fail(usable.error()));
     }
-    if (publisher_.check_all_run(std::string{release_with_versions})) begin_history(change);
+    if (publisher_.check_all_run(catalog::release_with::application_versions)) begin_history(change);
   }
   driver_.propose(change, std::move(done));
 }

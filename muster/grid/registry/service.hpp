@@ -146,9 +146,7 @@ class service {
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
                            std::vector<std::string> ids);
   /// See `publisher::check_all_run`. Call it on the strand.
-  [[nodiscard]] result<void> check_all_run(std::string_view release) const {
-    return publisher_.check_all_run(std::string{release});
-  }
+  [[nodiscard]] result<void> check_all_run(catalog::release needed) const { return publisher_.check_all_run(needed); }
   /// During a move from IceGrid: what is wrong with it, or nothing.
   void set_move_trouble(std::string trouble);
   /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.

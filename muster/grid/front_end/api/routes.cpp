@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "muster/base/invariant.hpp"
 #include "muster/grid/front_end/api/call.hpp"
@@ -20,13 +21,26 @@ struct route {
 constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "rolling", "delay",   "force",
                                                       "stable",  "allow-down", "if-tag",  "rollout", "strategy"};
 
+namespace release_with = catalog::release_with;
+
+/// A request with one of these parameters may need a later master than its route does.
+constexpr auto later_parameters = std::to_array<std::pair<const char*, catalog::release>>({
+    {"grpc", release_with::grpc_checks},
+    {"stable", release_with::stable_time},
+    {"allow-down", release_with::allow_down},
+    {"if-tag", release_with::application_versions},
+    {"start-first", release_with::start_first_rollbacks},
+    {"rollout", release_with::rollout_log},
+    {"strategy", release_with::strategies},
+});
+
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
 constexpr route_needs for_master{right::admin, route_kind::change};
 constexpr route_needs for_registrants{right::register_services, route_kind::change};
-constexpr route_needs for_tokens{right::admin, route_kind::change, "0.3"};
+constexpr route_needs for_tokens{right::admin, route_kind::change, release_with::tokens};
 
-constexpr route_needs for_backups{right::admin, route_kind::change, "0.6"};
+constexpr route_needs for_backups{right::admin, route_kind::change, release_with::backups};
 
 constexpr route_needs or_root(route_needs needs) {
   needs.admits_root = true;
@@ -56,7 +70,8 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/replicas", for_readers, list_replicas},
     {"DELETE", "/api/v1/replicas/*", for_master, forget_replica},
     {"POST", "/api/v1/replicas/*/promote", or_root({right::admin, route_kind::promotion}), promote_replica, {"force"}},
-    {"POST", "/api/v1/replicas/*/rejoin", or_root({right::admin, route_kind::promotion, "0.6"}), rejoin_replica},
+    {"POST", "/api/v1/replicas/*/rejoin", or_root({right::admin, route_kind::promotion, release_with::rejoin}),
+     rejoin_replica},
     {"POST", "/api/v1/backups/*", for_backups, begin_backup, {"stale"}},
     {"GET", "/api/v1/backups/*", for_backups, read_backup, {"stale"}},
     {"DELETE", "/api/v1/backups/*", for_backups, end_backup, {"stale", "saved"}},
@@ -64,8 +79,12 @@ constexpr auto routes = std::to_array<route>({
     {"POST", "/api/v1/takeover/resume", {right::admin, route_kind::promotion}, resume_takeover},
     {"GET", "/api/v1/nodes", for_readers, list_nodes},
     {"GET", "/api/v1/nodes/*", for_readers, describe_node},
-    {"DELETE", "/api/v1/nodes/*", {right::admin, route_kind::change, "0.4"}, forget_node},
-    {"POST", "/api/v1/nodes/*/revoke", {right::admin, route_kind::promotion, "0.5"}, revoke_node, {"until"}},
+    {"DELETE", "/api/v1/nodes/*", {right::admin, route_kind::change, release_with::forgetting_nodes}, forget_node},
+    {"POST",
+     "/api/v1/nodes/*/revoke",
+     {right::admin, route_kind::promotion, release_with::revocations},
+     revoke_node,
+     {"until"}},
     {"GET", "/api/v1/revocations", for_readers, list_revocations},
     {"POST", "/api/v1/nodes/*/drain", for_admins, drain_node, {"delay", "force"}},
     {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
@@ -90,18 +109,22 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/applications/*/rollback", for_admins, describe_rollback, {"version", "start-first"}},
     {"POST",
      "/api/v1/applications/*/rollback",
-     {right::admin, route_kind::change, "0.5"},
+     {right::admin, route_kind::change, release_with::application_versions},
      roll_back,
      {"version", "force", "delay", "stable", "allow-down", "if-tag", "start-first", "rollout"}},
     {"GET", "/api/v1/rollouts", for_readers, list_rollouts, {"app", "rollout"}},
     {"POST",
      "/api/v1/rollouts/restart",
-     {right::admin, route_kind::change, "0.6"},
+     {right::admin, route_kind::change, release_with::rollout_log},
      roll_restart,
      {"id", "node", "app", "group", "delay", "stable", "allow-down", "rollout"}},
     {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
     {"GET", "/api/v1/templates", for_admins, get_default_templates},
-    {"POST", "/api/v1/changes", {right::admin, route_kind::change, "0.4"}, apply_change, sync_parameters},
+    {"POST",
+     "/api/v1/changes",
+     {right::admin, route_kind::change, release_with::changes_over_http},
+     apply_change,
+     sync_parameters},
     {"POST", "/api/v1/changes/batch", for_backups, apply_changes},
     {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
     {"GET", "/api/v1/groups/*", for_readers, describe_group},
@@ -178,18 +201,17 @@ route_needs needs_of(const request& asked, std::string_view own_replica) {
   const auto found = target ? find_route(asked.method, *target) : fail(target.error());
   if (!found) return {};
   auto needs = (*found)->needs;
-  if (target->parameters.contains(place_parameter)) return {needs.right, route_kind::change, "0.4"};
+  if (target->parameters.contains(place_parameter)) {
+    return {needs.right, route_kind::change, release_with::reads_at_master};
+  }
   const bool rejoins_here = (*found)->handler == rejoin_replica && target->segments.at(name_index) == own_replica;
   if (rejoins_here || flag_of(*target, "stale").value_or(false)) needs.kind = route_kind::local;
-  if (target->parameters.contains("grpc") ||
-      ((*found)->handler == sync_application && target->parameters.contains("force"))) {
-    needs.since = "0.3";
+  if ((*found)->handler == sync_application && target->parameters.contains("force")) {
+    needs.since = std::max(needs.since, release_with::forced_sync);
   }
-  for (const char* name : {"stable", "allow-down", "if-tag"}) {
-    if (target->parameters.contains(name)) needs.since = std::max<std::string_view>(needs.since, "0.5");
+  for (const auto& [name, since] : later_parameters) {
+    if (target->parameters.contains(name)) needs.since = std::max(needs.since, since);
   }
-  if (target->parameters.contains("start-first") || target->parameters.contains("rollout")) needs.since = "0.6";
-  if (target->parameters.contains("strategy")) needs.since = "0.7";
   return needs;
 }
 

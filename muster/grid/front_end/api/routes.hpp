@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/front_end/api/access.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 #include "muster/grid/registry/administration.hpp"
@@ -64,8 +65,8 @@ enum class route_kind : std::uint8_t {
 struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};
-  std::string_view since{"0.2"};  ///< the first release whose master understands the request; a literal
-  bool admits_root{false};        ///< see `front_end::root_token`
+  catalog::release since{catalog::release_with::http_api};  ///< the first release whose master understands the request
+  bool admits_root{false};                                  ///< see `front_end::root_token`
 };
 
 [[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {
