@@ -1,6 +1,6 @@
 """Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
 
-Subclasses repeat the tests with each release from 0.5.0 (`RELEASED_0_5`) back to 0.2.0 (`RELEASED_0_2`).
+Subclasses repeat the tests with each release from 0.6.0 (`RELEASED_0_6`) back to 0.2.0 (`RELEASED_0_2`).
 Earlier releases are covered by what they stored and sent: see test_stored_data*.py.
 """
 
@@ -22,10 +22,11 @@ from test_admin import APPLICATION
 import test_callers as callers
 import test_routing as routing
 
-for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_5", "MUSTER_RELEASED_0_4", "MUSTER_RELEASED_0_3",
-                 "MUSTER_RELEASED_0_2"):
+for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_6", "MUSTER_RELEASED_0_5", "MUSTER_RELEASED_0_4",
+                 "MUSTER_RELEASED_0_3", "MUSTER_RELEASED_0_2"):
     assert variable in os.environ, f"{variable} names a released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
+RELEASED_0_6 = os.environ["MUSTER_RELEASED_0_6"]
 RELEASED_0_5 = os.environ["MUSTER_RELEASED_0_5"]
 RELEASED_0_4 = os.environ["MUSTER_RELEASED_0_4"]
 RELEASED_0_3 = os.environ["MUSTER_RELEASED_0_3"]
@@ -300,6 +301,18 @@ class RegistryTest(EachRegistry, unittest.TestCase):
         self.run_admin(master, "application remove Shop")
         muster("backup", "restore", saved, "--allow-down", "--locator", self.grid.locator)
         self.assertIn("shop", self.run_admin(master, "object list").split())
+
+
+class ClusterWith060Test(ClusterTest):
+    released = RELEASED_0_6
+
+
+class MixedMembersWith060Test(MixedMembersTest):
+    released = RELEASED_0_6
+
+
+class RegistryWith060Test(RegistryTest):
+    released = RELEASED_0_6
 
 
 class ClusterWith050Test(EachCluster, unittest.TestCase):

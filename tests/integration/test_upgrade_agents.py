@@ -9,12 +9,13 @@ from pathlib import Path
 
 from support.api import events
 from support.commands import run
+from support.equal_servers import EqualServersTest
 from support.grid import MUSTER, wait_until
 from support.nodes import is_alive
 from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, ttl, wait_equal
 from test_stored_data_agents import srv_ports
-from test_upgrade import RELEASED, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, version_of
+from test_upgrade import RELEASED, RELEASED_0_3, RELEASED_0_4, RELEASED_0_5, RELEASED_0_6, version_of
 
 TAGGED = {"wan": {"Address": "192.0.2.1", "Port": 443}}
 
@@ -157,10 +158,8 @@ class EachDirectionSince050(EachDirection):
 
 
 class EachDirectionSince060(EachDirectionSince050):
-    def test_events_name_the_log_that_needs_an_upgrade_and_a_slave_replaces_the_dead_master(self):
+    def test_a_slave_replaces_the_dead_master(self):
         self.agent = self.add("b", self.plain_program, "--server", self.server).start()
-        wait_until(lambda: "log of replica 'b' cannot be read" in self.command_of(MUSTER, "events"), "it warns")
-        self.assertIn("add_token", self.command_of(MUSTER, "events"))
         third = self.add("c", self.server_program, "--server", self.server).start()
         self.server.kill()
         for slave in (self.agent, third):
@@ -179,12 +178,42 @@ class EachDirectionSince060(EachDirectionSince050):
             wait_equal(lambda: srv_ports(agent, "db.service.admin.port.consul"), [1, 2])
 
 
-class ReleasedServerTest(EachDirectionSince060, AgentsTest):
+class EachDirectionSince070(EachDirectionSince060):
+    def test_events_include_the_log_of_a_slave_of_the_other_version(self):
+        self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web")
+        slave = self.add("b", self.plain_program, "--server", self.server).start()
+        wait_until(lambda: slave.api(self.server.token).post("/servers/web-1/signal?signal=SIGCONT") or True,
+                   "the slave reaches the node")
+        for program in (self.server_program, self.plain_program):
+            wait_until(lambda: "signal_server" in self.command_of(program, "events"), "it shows the slave's event")
+            self.assertNotIn("cannot be read", self.command_of(program, "events"))
+
+    def test_a_slave_of_the_other_version_stores_the_strategy_and_its_command_follows_it(self):
+        slave = self.add("b", self.plain_program, "--server", self.server).start()
+        self.command_of(self.server_program, "run", "web", "--on", "n", "--start-first", "--delay", "5ms", "--",
+                        "./web")
+        self.command_of(self.plain_program, "run", "web", "--keep", "--env", "V=2")
+        wait_equal(lambda: [one["id"] for one in slave.api().get("/servers")], ["web-1b"])
+        self.assertEqual(slave.api().get("/applications/web")["strategy"],
+                         {"order": "start-first", "delay": "5ms", "stable": "0s"})
+
+
+class ReleasedServerTest(EachDirectionSince070, AgentsTest):
     server_program, plain_program = RELEASED, MUSTER
 
 
-class ReleasedPlainAgentTest(EachDirectionSince060, AgentsTest):
+class ReleasedPlainAgentTest(EachDirectionSince070, AgentsTest):
     server_program, plain_program = MUSTER, RELEASED
+
+
+class MixedBootstrapTest(EqualServersTest):
+    def test_a_current_server_bootstraps_a_grid_with_a_released_one(self):
+        self.b.program = RELEASED
+        self.bootstrap(self.a)
+
+    def test_a_released_server_bootstraps_a_grid_with_current_ones(self):
+        self.b.program = RELEASED
+        self.bootstrap(self.b)
 
 
 class EachCommand:
@@ -236,12 +265,12 @@ class ReleasedCommandsTest(EachCommand, AgentsTest):
     program, agent_program = RELEASED, MUSTER
 
 
-class StrategyTest(AgentsTest):
+class StrategyWith060Test(AgentsTest):
     def test_it_is_stored_only_when_all_replicas_can_read_it(self):
-        self.start_pair(RELEASED, RELEASED)
-        slave = self.add("b", RELEASED, "--server", self.server).start()
+        self.start_pair(RELEASED_0_6, RELEASED_0_6)
+        slave = self.add("b", RELEASED_0_6, "--server", self.server).start()
         for colour in ("red", "green"):
-            self.command_of(RELEASED, "run", "web", "--on", "n", "--start-first", "--", "./web", colour)
+            self.command_of(RELEASED_0_6, "run", "web", "--on", "n", "--start-first", "--", "./web", colour)
         for upgraded, delay, copy in ((self.server, "1s", "web-1"), (slave, "5ms", "web-1b")):
             self.install(upgraded, MUSTER)
             upgraded.reload()
@@ -249,7 +278,7 @@ class StrategyTest(AgentsTest):
             text = self.command_of(MUSTER, "run", "web", "--keep", "--delay", "5ms", "--env", f"V={delay}")
             self.assertEqual("is not stored" in text, upgraded is self.server)
             for _ in range(2):
-                self.command_of(RELEASED, "app", "rollback", "web")
+                self.command_of(RELEASED_0_6, "app", "rollback", "web")
             self.assertEqual([one["id"] for one in slave.api().get("/servers")], [copy])
             self.assertEqual(self.server.api().get("/applications/web")["strategy"],
                              {"order": "start-first", "delay": delay, "stable": "0s"})
@@ -311,6 +340,33 @@ class RollingUpgradeTest(AgentsTest):
             agent.kill()
             agent.start()
         self.check_upgrade((self.server, self.agent), kill_and_start)
+
+
+class EachDirectionWith060(EachDirectionSince060):
+    def test_events_name_the_log_that_needs_an_upgrade(self):
+        self.agent = self.add("b", self.plain_program, "--server", self.server).start()
+        wait_until(lambda: "log of replica 'b' cannot be read" in self.command_of(MUSTER, "events"), "it warns")
+        self.assertIn("add_token", self.command_of(MUSTER, "events"))
+
+
+class ServerOf060Test(EachDirectionWith060, AgentsTest):
+    server_program, plain_program = RELEASED_0_6, MUSTER
+
+
+class PlainAgentOf060Test(EachDirectionWith060, AgentsTest):
+    server_program, plain_program = MUSTER, RELEASED_0_6
+
+
+class CurrentCommandsWith060Test(CurrentCommandsTest):
+    agent_program = RELEASED_0_6
+
+
+class CommandsOf060Test(ReleasedCommandsTest):
+    program = RELEASED_0_6
+
+
+class RollingUpgradeFrom060Test(RollingUpgradeTest):
+    released = RELEASED_0_6
 
 
 class EachDirectionWith050(EachDirectionSince050):
@@ -427,6 +483,20 @@ class UpdateWith040Test(AgentsTest):
 
 
 class DowngradeTest(AgentsTest):
+    def test_the_latest_release_runs_on_the_current_data_without_a_conversion(self):
+        self.start_pair(MUSTER, MUSTER)
+        self.command_of(MUSTER, "run", "web", "--copies", 2, "--stable", "100ms", "--", "./web", "red")
+        self.command_of(RELEASED, "db", "check", self.server.data / "registry")
+        for agent in (self.agent, self.server):
+            self.assertEqual(agent.stop(), 0)
+            self.install(agent, RELEASED)
+            agent.start()
+            self.assertNotRegex(agent.log(), "state_file_unusable|grid_forgotten")
+        wait_equal(lambda: [copy["arguments"] for copy in self.copies(2).values()], [["red"]] * 2)
+        self.assertEqual(self.server.api().get("/applications/web")["strategy"]["stable"], "100ms")
+
+
+class DowngradeTo060Test(AgentsTest):
     def test_the_guides_steps_do_not_leave_programs_stopped_if_the_release_cannot_read_the_database(self):
         self.start_pair(MUSTER, MUSTER)
         slave = self.add("b", MUSTER, "--server", self.server).start()
@@ -435,23 +505,23 @@ class DowngradeTest(AgentsTest):
                         "red")
         self.command_of(MUSTER, "nodes", "revoke", "stolen")
         database = self.server.data / "registry"
-        self.assertIn("format 2", self.command_of(RELEASED, "db", "check", database, status=1))
+        self.assertIn("format 2", self.command_of(RELEASED_0_6, "db", "check", database, status=1))
         self.command_of(MUSTER, "db", "export", database, "grid.json")
-        self.command_of(RELEASED, "db", "import", "grid.json", "registry.new")
+        self.command_of(RELEASED_0_6, "db", "import", "grid.json", "registry.new")
 
         for agent in (slave, self.server):
             self.assertEqual(agent.stop(), 0)
-            self.install(agent, RELEASED)
+            self.install(agent, RELEASED_0_6)
             (agent.data / "registry").rename(agent.data / "registry.old")
         (self.folder / "registry.new").rename(database)
         shutil.copy2(self.server.data / "registry.old/revocations", database)
         self.server.start(wait=False)
         slave.start()
         self.assertEqual(self.agent.stop(), 0)
-        self.install(self.agent, RELEASED)
+        self.install(self.agent, RELEASED_0_6)
         self.agent.start()
         self.assertEqual([copy["arguments"] for copy in self.copies(3).values()], [["red"]] * 3)
-        self.assertIn("3 of 3 passing", self.command_of(RELEASED, "run", "web", "--keep", "--", "./web", "blue"))
+        self.assertIn("3 of 3 passing", self.command_of(RELEASED_0_6, "run", "web", "--keep", "--", "./web", "blue"))
         self.assertEqual([one["name"] for one in slave.api(self.server.token).get("/revocations")], ["stolen"])
 
 
