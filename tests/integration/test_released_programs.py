@@ -39,6 +39,8 @@ find_package(muster 0.5 REQUIRED COMPONENTS arbiter client registry)
 check_targets(0.5.0)
 find_package(muster 0.6 REQUIRED COMPONENTS arbiter client registry)
 check_targets(0.6.0)
+find_package(muster 0.7 REQUIRED COMPONENTS arbiter client registry)
+check_targets(0.7.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
 add_executable(chat ${RELEASED}/0.2.0/chat.cpp)
@@ -59,6 +61,8 @@ add_executable(sixth ${RELEASED}/0.5.0/program.cpp)
 target_link_libraries(sixth PRIVATE muster::actors muster::client)
 add_executable(seventh ${RELEASED}/0.6.0/program.cpp)
 target_link_libraries(seventh PRIVATE muster::actors muster::client muster::testing)
+add_executable(eighth ${RELEASED}/0.7.0/program.cpp)
+target_link_libraries(eighth PRIVATE muster::actors)
 """
 
 
@@ -119,6 +123,9 @@ class ReleasedProgramsTest(unittest.TestCase):
         server.consul.register("far", Port=0, Ports=[{"Name": "http", "Port": 80, "Default": True}])
         agent = grid.add_agent("n", server).start()
         self.assertEqual(run("env", f"MUSTER_ADDR={agent.address}", program), "done\n")
+
+    def test_the_program_of_0_7_0_runs(self):
+        self.assertEqual(run(self.built("eighth")), "done\n")
 
     def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
         """test_packages.py links the other modules: muster-actors, muster and muster-registry."""

@@ -1,4 +1,4 @@
-"""The agents' folders and the certificates of releases 0.3.0 to 0.6.0 open whole. Their README.md in tests/released
+"""The agents' folders and the certificates of releases 0.3.0 to 0.7.0 open whole. Their README.md in tests/released
 says what they hold."""
 
 import json
@@ -12,6 +12,7 @@ from pathlib import Path
 import Ice
 from support.api import Api
 from support.commands import muster
+from support.equal_servers import replicas_at
 from support.grid import PATIENCE_S, wait_until
 from support.grpc_health import SERVING, GrpcHealth
 from support.ice_client import communicator, locator_of
@@ -377,6 +378,74 @@ class Release060Test(StoredAgents):
         self.assertEqual([one["name"] for one in api.get("/revocations")], ["s"])
         self.assertEqual(len(api.get("/applications/site/versions")), 2)
         self.assertEqual([(one["kind"], one["state"]) for one in api.get("/rollouts")], [("update", "complete")])
+
+
+@needs_namespaces
+class Release070Test(StoredAgents):
+    """A bootstrapped grid with update strategies. Its second server `b` lacks the latest changes."""
+
+    release = "0.7.0"
+    strategy_of_site = {"order": "start-first", "delay": "30ms", "stable": "20ms"}
+
+    def setUp(self):
+        super().setUp()
+        self.slave = self.grid.add_server("b", "--tls", self.tls / "b")
+        self.slave.client_port, self.slave.server_port, self.slave.internal_port = range(10064, 10067)
+        self.restore(self.slave)
+        make_original(self.slave.data / "registry", self.release)
+        for agent in self.grid.agents:
+            agent.servers = [self.server, self.slave]
+        (self.folder / "open").touch()
+
+    def choose_ports(self):
+        self.server.client_port, self.server.server_port, self.server.internal_port = range(SERVER_PORT, 10064)
+        return {}
+
+    def start_grid(self):
+        self.start(wait=False)
+        for agent in self.grid.agents:
+            wait_equal(lambda: replicas_at(agent), {"a": "master active", "b": "slave active"})
+        wait_equal(lambda: [node["state"] for node in self.server.api().get("/nodes")], ["up"] * 3)
+
+    def wait_application(self, name, copy, argument, strategy):
+        for server in (self.server, self.slave):
+            server.wait_health({f"n/{copy}": "passing"}, name)
+            wait_equal(lambda: server.api().get(f"/applications/{name}")["strategy"], strategy)
+        wait_equal(lambda: [ask(port)["arguments"] for port in self.ports(name)], [[argument]])
+
+    def test_the_grid_comes_back_with_its_roles_and_its_token_and_refuses_a_second_bootstrap(self):
+        token = self.server.token
+        self.start_grid()
+        self.assertEqual(self.slave.api(token).get("/caller")["name"], "admin")
+        self.assertIn("has a database", self.slave.muster("bootstrap", "--force", status=1))
+        for agent in self.grid.agents:
+            self.assertEqual(agent.consul.get("agent/self")["Config"]["NodeID"], self.answers[agent.name]["id"])
+            self.assertNotRegex(agent.log(), "state_file_unusable|grid_forgotten")
+
+    def test_the_event_log_reads_as_it_did(self):
+        self.assertEqual(muster("events", self.server.data / "registry"),
+                         (self.stored / "events.txt").read_text("utf-8"))
+
+    def test_a_rollback_follows_the_stored_strategy(self):
+        self.start_grid()
+        self.wait_application("site", "site-1b", "blue", self.strategy_of_site)
+        self.server.muster("app", "rollback", "site")
+        self.wait_application("site", "site-1", "red", self.strategy_of_site)
+
+    def test_the_interrupted_rollout_finishes_and_stores_its_strategy(self):
+        self.start_grid()
+        self.wait_application("rolled", "rolled-1b", "gate=open",
+                              {"order": "start-first", "delay": "50ms", "stable": "60ms"})
+
+    def test_the_backup_brings_its_strategy_into_a_new_grid(self):
+        restore_folder(self.folder / "backup", self.release, "backup")
+        for agent in self.grid.agents:
+            shutil.rmtree(agent.data)
+            self.start_alone(agent)
+        self.server.muster("bootstrap")
+        self.agent.wait_joined()
+        self.server.muster("backup", "restore", self.folder / "backup", "--allow-down")
+        self.wait_application("site", "site-1b", "blue", self.strategy_of_site)
 
 
 if __name__ == "__main__":
