@@ -115,7 +115,6 @@ class MachinesTest(ShopTest):
         self.machines = [Machine(name) for name in "abc"]
         for machine in self.machines:
             self.network.add(machine)
-            self.network.add_docker_bridge(machine)
         self.agents = [self.start_agent(machine) for machine in self.machines]
         self.agent = self.agents[0]
 

@@ -24,7 +24,6 @@ class DockerBridgeTest(unittest.TestCase):
             member.port = port
             member.properties["cluster.listen"] = f"0.0.0.0:{port}"
             self.network.add(member)
-            self.network.add_docker_bridge(member)
         for member in members:
             member.join()
             member.do("host 5000")

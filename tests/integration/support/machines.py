@@ -5,7 +5,7 @@ import ctypes
 import subprocess
 
 from support.grid import Member, Replica, wait_until
-from support.namespaces import Namespaces
+from support.namespaces import UNUSED_HARDWARE_ADDRESS, Namespaces
 from support.program import Program
 from support.services import Agent, ServiceTest
 
@@ -55,7 +55,7 @@ class Machine:
 
     def part_from(self, other):
         """Silently drops the packets between these two, by sending them to a hardware address that nobody has."""
-        self._change_neighbours(other, "replace", "lladdr", "02:00:00:00:00:01", "nud", "permanent")
+        self._change_neighbours(other, "replace", "lladdr", UNUSED_HARDWARE_ADDRESS, "nud", "permanent")
 
     def rejoin(self, other):
         self._change_neighbours(other, "delete")

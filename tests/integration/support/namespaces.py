@@ -1,16 +1,29 @@
 """A virtual network: each node has a network namespace, and one bridge connects them.
 
+The hosts resemble those of a company. Besides its real address, each has the addresses of Docker's bridges: 172.17.0.1,
+which leads every host back to itself, and three that the other hosts cannot reach. Packets to those get no answer.
+
 A test that uses it needs the decorator `needs_namespaces` of support/privileges.py.
 """
 
 import itertools
+import os
 import subprocess
+import tempfile
+from pathlib import Path
 
 _network_numbers = itertools.count()
+UNUSED_HARDWARE_ADDRESS = "02:00:00:00:00:01"
+# No host has these, and packets to them get no answer.
+DEAD_ADDRESSES = ("172.30.0.1", "172.30.0.2", "172.30.0.3")
 
 
 def _ip(*arguments):
     subprocess.run(["ip", *arguments], capture_output=True, text=True, timeout=60, check=True)
+
+
+def _configure(namespace, *commands):
+    subprocess.run(["ip", "-n", namespace, "-batch", "-"], input="\n".join(commands), text=True, timeout=60, check=True)
 
 
 class Namespaces:
@@ -23,12 +36,19 @@ class Namespaces:
         number = next(_network_numbers)
         self._name = f"mu{number}"
         self._subnet = f"10.64.{number}"
+        self._ipv6_prefix = f"fd00:64:{number + 1}:"
         self._nodes = {}
         self._isolated = ()
         _ip("link", "add", self._name, "type", "bridge")
         _ip("link", "set", self._name, "up")
+        self._names = {}
+        self._other_names = Path("/etc/hosts").read_text()
+        self._hosts_file = tempfile.NamedTemporaryFile()
+        os.chmod(self._hosts_file.name, 0o644)
+        self._write_names()
+        subprocess.run(["mount", "--bind", self._hosts_file.name, "/etc/hosts"], timeout=60, check=True)
 
-    def add(self, node):
+    def add(self, node, has_bridges=True):
         """Creates a namespace and an address for a node that has not started yet. Returns the node's endpoint."""
         number = len(self._nodes) + 1
         namespace, interface = f"{self._name}-{number}", f"{self._name}p{number}"
@@ -38,17 +58,31 @@ class Namespaces:
         _ip("link", "set", interface, "master", self._name, "up")
         node.host = f"{self._subnet}.{number}"
         node.prefix = ["ip", "netns", "exec", namespace]
-        _ip("-n", namespace, "address", "add", f"{node.host}/24", "dev", "eth0")
-        _ip("-n", namespace, "link", "set", "eth0", "up")
-        _ip("-n", namespace, "link", "set", "lo", "up")
+        gateway = f"{self._subnet}.253"
+        _configure(namespace, f"address add {node.host}/24 dev eth0", "link set eth0 up", "link set lo up",
+                   f"neighbour add {gateway} dev eth0 lladdr {UNUSED_HARDWARE_ADDRESS} nud permanent",
+                   f"route add 172.16.0.0/12 via {gateway}")
+        if has_bridges:
+            _configure(namespace, "link add docker0 type bridge", "address add 172.17.0.1/16 dev docker0",
+                       *(f"address add 172.{second}.{number}.1/24 dev docker0" for second in (18, 19, 20)),
+                       "link set docker0 up")
         return node.endpoint
 
-    def add_docker_bridge(self, node):
-        """Gives the node's machine the address 172.17.0.1, which every machine with Docker has."""
-        namespace = self._nodes[node.name][0]
-        _ip("-n", namespace, "link", "add", "docker0", "type", "bridge")
-        _ip("-n", namespace, "address", "add", "172.17.0.1/16", "dev", "docker0")
-        _ip("-n", namespace, "link", "set", "docker0", "up")
+    def add_ipv6_address(self, node):
+        """Returns a new address at which the other hosts with such an address reach this one."""
+        address = f"{self._ipv6_prefix}:{node.host.rpartition('.')[2]}"
+        _configure(self._nodes[node.name][0], f"address add {address}/64 dev eth0 nodad")
+        return address
+
+    def set_name(self, name, *addresses):
+        """From now on, the name has these addresses on all hosts. Without any, it does not resolve."""
+        self._names[name] = addresses
+        self._write_names()
+
+    def _write_names(self):
+        lines = [f"{address} {name}\n" for name, addresses in self._names.items() for address in addresses]
+        # A mounted file cannot be replaced, and a reader must not find it truncated.
+        os.pwrite(self._hosts_file.fileno(), ("".join(lines) + self._other_names).ljust(4096, "\n").encode(), 0)
 
     def _set_state(self, names, state):
         for name in names:
@@ -71,3 +105,5 @@ class Namespaces:
             _ip("link", "delete", interface)
             _ip("netns", "delete", namespace)
         _ip("link", "delete", self._name)
+        subprocess.run(["umount", "--lazy", "/etc/hosts"], timeout=60, check=True)
+        self._hosts_file.close()
