@@ -1,13 +1,9 @@
 #include "apps/daemons/agent_plan.hpp"
 
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
-#include <memory>
 
 #include <fmt/ranges.h>
 
@@ -19,8 +15,7 @@
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
-#include "muster/grid/registry/probes/own_machine.hpp"
-#include "muster/os/file.hpp"
+#include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::apps {
@@ -51,36 +46,62 @@ result<agent_plan::server_address> read_server_address(const std::string& text) 
   return fail(errc::invalid_argument, "--join {}: expected HOST or HOST:PORT", text);
 }
 
-/// The address from which this machine would reach `host`. Empty if it has no route. No packet is sent.
-std::string source_address_toward(const std::string& host) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_DGRAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), "4061", &hints, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, ::freeaddrinfo};
-  const os::file_descriptor socket{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  sockaddr_storage own{};
-  socklen_t size = sizeof own;
-  auto* address = reinterpret_cast<sockaddr*>(&own);
-  std::array<char, NI_MAXHOST> text{};
-  const bool is_known = ::connect(socket.get(), found->ai_addr, found->ai_addrlen) == 0 &&
-                        ::getsockname(socket.get(), address, &size) == 0 &&
-                        ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0;
-  return is_known ? text.data() : "";
+/// A possible default for --bind. The least one is the best, so the order of a name's addresses does not matter.
+struct bind_candidate {
+  /// With the same --join on all servers, one of the addresses is `listed` for this machine.
+  enum class kind : std::uint8_t { listed, routed, for_containers, loopback };
+
+  kind found_as{};
+  std::size_t server_index{0};
+  bool is_version_6{false};
+  std::ptrdiff_t distance{0};  ///< a server's own network is better than a default route, which any dead address has
+  config::ip_address address{};
+
+  friend auto operator<=>(const bind_candidate&, const bind_candidate&) = default;
+};
+
+/// Returns nothing if this machine has no route to the host.
+std::optional<bind_candidate> candidate_toward(const std::string& numeric_host, std::size_t server_index,
+                                               const os::local_network& network) {
+  using kind = bind_candidate::kind;
+  const auto target = config::parse_ip_address(numeric_host);
+  if (!target) return std::nullopt;
+  const bool is_own = network.external.contains(*target) || network.for_containers.contains(*target);
+  const auto source = is_own ? target : config::parse_ip_address(os::source_address_toward(numeric_host));
+  if (!source) return std::nullopt;
+  auto found_as = is_own ? kind::listed : kind::routed;
+  if (network.for_containers.contains(*source)) found_as = kind::for_containers;
+  if (source->is_loopback()) found_as = kind::loopback;
+  const auto distance = source->octets.end() - std::ranges::mismatch(source->octets, target->octets).in1;
+  return bind_candidate{found_as, server_index, !source->is_version_4(), distance, *source};
 }
 
 result<std::string> default_bind_of(const std::vector<agent_plan::server_address>& servers) {
+  using kind = bind_candidate::kind;
   if (servers.empty()) return "127.0.0.1";
-  // With the same line on all servers, one of the addresses is this machine's.
-  for (const auto& server : servers) {
-    const auto address = config::parse_ip_address(server.host);
-    if (address && !address->is_loopback() && probes::own_machine()->has(*address)) return server.host;
+  const auto network = os::read_local_network();
+  std::optional<bind_candidate> best;
+  std::string unreached;  // the first host that lacks an address or a route
+  for (std::size_t index = 0; index < servers.size() && !(best && best->found_as == kind::listed); ++index) {
+    const auto& host = servers[index].host;
+    const auto addresses = os::addresses_of(host).value_or(std::vector<std::string>{});
+    if (addresses.empty() && unreached.empty()) unreached = host;
+    for (const auto& address : addresses) {
+      const auto candidate = candidate_toward(address, index, network);
+      if (candidate && (!best || *candidate < *best)) best = candidate;
+      if (!candidate && !is_on_loopback(address) && unreached.empty()) unreached = host;
+    }
   }
-  for (const auto& server : servers) {
-    if (auto source = source_address_toward(server.host); !source.empty()) return source;
+  // Loopback and bridges exist before the real network does. They must not win just because that is late.
+  const bool may_improve =
+      !best || best->found_as == kind::loopback || (best->found_as == kind::for_containers && network.external.empty());
+  if (best && (unreached.empty() || !may_improve)) return to_text(best->address);
+  if (unreached.empty()) unreached = servers.front().host;
+  if (!os::is_well_formed_host(unreached)) {
+    return fail(errc::invalid_argument, "--join {}: expected a host name or an IP address", unreached);
   }
   return fail(errc::unavailable, "--join {}: this machine finds no way there; give its own address with --bind",
-              servers.front().host);
+              unreached);
 }
 
 result<void> check_reach(const agent_plan& plan) {
