@@ -106,6 +106,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (link != nullptr) link->ready();
   });
   if (opened && link != nullptr) opened = link->write_pid();
+  std::optional<loopback_name_check> name_check;
   if (opened) {
     // A failed start must print only one line, so the warnings are logged only after everything is open.
     for (const auto* warnings : {&loaded.warnings, &description.warnings}) {
@@ -113,6 +114,7 @@ int serve(const daemon_description& description, const os::own_program& program,
         process_log.write(event{severity::warning, "configuration_warning"}.with("message", loaded.explain(warning)));
       }
     }
+    name_check.emplace(description.hosts, log);
     process->start();
   }
   auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
@@ -187,6 +189,9 @@ bool lifetime::ends_within(std::chrono::milliseconds timeout) {
 }
 
 int run_daemon(const daemon_description& description) {
+  // If a host is still unusable afterwards, the daemon reports that when it opens the endpoint.
+  (void)await_network(description.program,
+                      [&] { return check_own_hosts(description.hosts, description.loaded_configuration.properties); });
   // Block the signals and fork before other threads exist: new threads inherit the signal mask, and a fork copies only
   // the calling thread.
   os::ignore_write_signals();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "apps/common/configuration.hpp"
+#include "apps/daemons/network_checks.hpp"
 #include "apps/daemons/registry_command_line.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
@@ -80,6 +81,7 @@ struct daemon_description {
   config::log_settings log;
   configuration loaded_configuration;
   std::vector<std::string> warnings;  ///< about the settings
+  std::vector<configured_host> hosts;
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
   /// Set for a daemon that SIGUSR2 reloads. Reads the configuration again, and fails if a new process would.
   std::function<result<void>()> check_configuration{};

@@ -5,7 +5,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
-#include <thread>
 
 #include <fmt/format.h>
 
@@ -13,10 +12,8 @@
 #include "apps/daemons/agent_plan.hpp"
 #include "apps/daemons/node_process.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/settings/property_reference.hpp"
 #include "muster/ice/base/properties.hpp"
-#include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {
@@ -67,23 +64,16 @@ std::string escaped_value(std::string_view value) {
   return out;
 }
 
-/// A machine that boots may get its address, its route or the servers' names only after the agent has started.
 result<agent_plan> await_plan(std::string_view program, const config::agent_command_line& line) {
-  constexpr std::chrono::minutes network_wait_max{2};
   const auto& given = line.options;
   const bool may_wait = !given.prints_config && (given.is_insecure || !given.tls.empty());
-  const auto deadline = os::now() + (os::own_program::is_on_trial() ? duration{} : network_wait_max);
-  for (std::string said;;) {
-    auto plan = plan_agent(line);
-    if (!may_wait) return plan;
-    const auto usable = plan.and_then(check_addresses);
-    if (usable) return plan;
-    if (usable.error().code != errc::unavailable || os::now() >= deadline) return fail(usable.error());
-    if (std::exchange(said, usable.error().message) != said) {
-      print_error(program, said + "; waiting up to 2 minutes for the network");
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because no event tells of a name
-  }
+  if (!may_wait) return plan_agent(line);
+  result<agent_plan> plan;
+  const auto usable = await_network(program, [&] {
+    plan = plan_agent(line);
+    return plan.and_then(check_addresses);
+  });
+  return usable.and_then([&] { return plan; });
 }
 
 /// A shell may have exported a client's file. With its locator, the agent of a trial would not join its own replica.
@@ -191,8 +181,11 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
       return check_node_configuration(next, line->start);
     });
   };
+  auto hosts = own_hosts_of(loaded->properties, {.has_registry = parsed->settings.registry.has_value(),
+                                                 .has_agent = parsed->settings.agent.has_value()});
+  for (const auto& server : plan->servers) hosts.push_back({"--join", server.host});
   return run_daemon({program, "agent", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
-                     parsed->warnings, make_process, check_configuration});
+                     parsed->warnings, hosts, make_process, check_configuration});
 }
 
 }  // namespace muster::apps

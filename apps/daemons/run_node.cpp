@@ -36,8 +36,10 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
     return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start)
         .and_then([&](const configuration& next) { return check_node_configuration(next, line->start); });
   };
+  const auto hosts = own_hosts_of(loaded->properties, {.has_registry = parsed->settings.registry.has_value(),
+                                                       .has_agent = parsed->settings.agent.has_value()});
   return run_daemon({program, "node", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
-                     parsed->warnings, make_process, check_configuration});
+                     parsed->warnings, hosts, make_process, check_configuration});
 }
 
 }  // namespace muster::apps

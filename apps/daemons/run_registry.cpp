@@ -35,7 +35,7 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
     return std::make_unique<registry_process>(parsed->settings, loaded->properties, log, process_lifetime);
   };
   return run_daemon({program, "replica", parsed->settings.replica_name, line->daemon, parsed->settings.log, *loaded,
-                     parsed->warnings, make_process});
+                     parsed->warnings, own_hosts_of(loaded->properties, {.has_registry = true}), make_process});
 }
 
 }  // namespace muster::apps
