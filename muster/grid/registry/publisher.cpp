@@ -236,7 +236,8 @@ std::vector<problems::replica_view> publisher::replica_views() const {
        .lacks_master = state->master_name.empty() &&
                        !(state->role == replication::role::slave && driver_.replica().has_storage_trouble()),
        .trouble = driver_.replica().trouble(),
-       .may_have_been_replaced = state->may_have_been_replaced()}};
+       .may_have_been_replaced = state->may_have_been_replaced(),
+       .lost_address = lost_address_}};
   for (const auto& replica : replicas_->replicas) {
     if (replica.published.name == name_) continue;
     views.push_back(
@@ -315,6 +316,11 @@ void publisher::set_move_trouble(const std::string& trouble) {
 void publisher::set_lost_agents(const agents::lost_agents& lost) {
   if (lost.is_same_as(lost_agents_)) return;
   lost_agents_ = lost;
+  is_examined_ = false;
+}
+
+void publisher::set_lost_address(const std::string& address) {
+  lost_address_ = address;
   is_examined_ = false;
 }
 

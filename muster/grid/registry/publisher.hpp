@@ -50,6 +50,7 @@ class publisher {
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   void set_agents(const catalog::named_map<catalog::hosted>& agents);
   void set_lost_agents(const agents::lost_agents& lost);
+  void set_lost_address(const std::string& address);
   /// The first call says that the grid is moving from IceGrid. Make it before `start`.
   void set_move_trouble(const std::string& trouble);
   /// Sets `published_state::knows_services` for good, once no node is awaited.
@@ -95,6 +96,7 @@ class publisher {
   std::shared_ptr<const services::cluster_state> cluster_;
   catalog::named_map<catalog::hosted> agents_;
   agents::lost_agents lost_agents_;
+  std::string lost_address_;
   std::shared_ptr<const std::vector<node_protocol::member>> members_;
   std::vector<replication::replica_info> known_replicas_;  ///< those from which `members_` was made
   services::kept_programs kept_{instance_name_};

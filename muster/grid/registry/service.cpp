@@ -344,6 +344,10 @@ void service::set_move_trouble(std::string trouble) {
   strand_.post([this, trouble = std::move(trouble)] { publisher_.set_move_trouble(trouble); });
 }
 
+void service::set_lost_address(std::string address) {
+  strand_.post([this, address = std::move(address)] { publisher_.set_lost_address(address); });
+}
+
 void service::repeat_from_icegrid(catalog::change change, std::string adapter, change_done done) {
   const auto shared_done = std::make_shared<change_done>(std::move(done));
   const auto posted = strand_.try_post([this, change = std::move(change), adapter = std::move(adapter), shared_done] {

@@ -149,6 +149,8 @@ class service {
   [[nodiscard]] result<void> check_all_run(catalog::release needed) const { return publisher_.check_all_run(needed); }
   /// During a move from IceGrid: what is wrong with it, or nothing.
   void set_move_trouble(std::string trouble);
+  /// Reports that the machine no longer has this address of the replica. An empty text clears the problem.
+  void set_lost_address(std::string address);
   /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.
   void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);

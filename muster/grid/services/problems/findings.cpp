@@ -20,6 +20,7 @@ using locator::node_presence;
 using node_protocol::server_fault;
 
 constexpr std::string_view output_lead = "; its error output ends with: ";
+constexpr std::string_view lost_address_cause = "probably because the replica that reports this has lost its address";
 
 finding kept_finding(std::string_view node, const std::map<std::string, std::string>& kept) {
   std::vector<std::string> names;
@@ -76,12 +77,19 @@ std::string cause_with_output(const node_protocol::server_failure& failure) {
 
 }  // namespace
 
-findings examine_replica(const replica_view& replica) {
+findings examine_replica(const replica_view& replica, own_address observer) {
   findings out;
   const auto add = [&](kind found, std::string_view text) {
     out.push_back({found, fmt::format("replica '{}' {}", replica.name, text)});
   };
-  if (replica.lacks_master) {
+  if (!replica.lost_address.empty()) {
+    add(kind::address_lost, fmt::format("no longer has the address {}, at which other machines look for it; restore "
+                                        "that address, or see docs/guide/recovery.md#a-replica-has-lost-its-address",
+                                        replica.lost_address));
+  }
+  if (replica.lacks_master && observer == own_address::lost) {
+    add(kind::no_master, fmt::format("reaches no master, {}", lost_address_cause));
+  } else if (replica.lacks_master) {
     const auto last_master =
         replica.last_master.empty() ? "it back" : fmt::format("back the last master, '{}'", replica.last_master);
     add(kind::no_master,
@@ -98,7 +106,9 @@ findings examine_replica(const replica_view& replica) {
                     shell_word(replica.undecided_tail)));
   }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
-  if (replica.presence == replica_presence::missing) {
+  if (replica.presence == replica_presence::missing && observer == own_address::lost) {
+    add(kind::slave_missing, fmt::format("is not connected, {}", lost_address_cause));
+  } else if (replica.presence == replica_presence::missing) {
     const std::string_view hint =
         replica.may_ignore_copy && replica.refusal.empty()
             ? ", which runs on a copied or restored database; if the master has moved to a new address, add that to "
@@ -141,7 +151,8 @@ findings examine_application(const catalog::application& application, const std:
   return out;
 }
 
-findings examine_node(std::string_view name, bool is_needed, bool is_lost, const deployment::grid_state& grid) {
+findings examine_node(std::string_view name, bool is_needed, bool is_lost, const deployment::grid_state& grid,
+                      own_address observer) {
   findings out;
   const auto* activity = grid.activity.nodes.find(name);
   if (activity != nullptr && activity->presence == node_presence::silent) {
@@ -151,6 +162,8 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
   } else if (activity == nullptr && is_needed) {
     out.push_back({kind::node_never_connected,
                    fmt::format("node '{}' has servers, but has not connected since this replica started", name)});
+  } else if (is_lost && observer == own_address::lost) {
+    out.push_back({kind::agent_missing, fmt::format("agent '{}' is not connected, {}", name, lost_address_cause)});
   } else if (is_lost) {
     out.push_back({kind::agent_missing,
                    fmt::format("agent '{}' has gone without a farewell; if it is retired, use `muster nodes forget {}`",

@@ -31,14 +31,18 @@ struct replica_view {
   std::string last_master{};           ///< for `lacks_master`; empty if it is unknown
   bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
+  std::string lost_address{};          ///< its machine no longer has it; a replica knows this only of itself
 };
 
-[[nodiscard]] findings examine_replica(const replica_view& replica);
+/// A replica that has lost its address cannot tell whether the machines that it misses are gone.
+enum class own_address : std::uint8_t { present, lost };
+
+[[nodiscard]] findings examine_replica(const replica_view& replica, own_address observer = own_address::present);
 [[nodiscard]] findings examine_application(const catalog::application& application,
                                            const std::vector<replica_view>& replicas);
 /// A node `is_needed` if servers are deployed on it. Any other may be absent, unless it is an agent that `is_lost`.
 [[nodiscard]] findings examine_node(std::string_view name, bool is_needed, bool is_lost,
-                                    const deployment::grid_state& grid);
+                                    const deployment::grid_state& grid, own_address observer = own_address::present);
 [[nodiscard]] std::optional<finding> examine_address(const catalog::host& host);
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
 [[nodiscard]] findings examine_service(const services::service& service, const catalog::state& stored = {},

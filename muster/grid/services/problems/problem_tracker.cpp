@@ -10,6 +10,15 @@ namespace muster::problems {
 
 using observation::for_each_changed;
 
+namespace {
+
+own_address own_address_in(const observed_state& state) {
+  const bool is_lost = std::ranges::any_of(state.replicas, [](const auto& one) { return !one.lost_address.empty(); });
+  return is_lost ? own_address::lost : own_address::present;
+}
+
+}  // namespace
+
 std::vector<event> problem_tracker::update(observed_state next, std::int64_t wall_clock_ms) {
   now_ms_ = wall_clock_ms;
   const auto previous = std::exchange(state_, std::move(next));
@@ -35,6 +44,9 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for_each_changed(previous.grid.stored_revocations, grid.stored_revocations, add_node);
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
+  if (own_address_in(previous) != own_address_in(state_)) {
+    for_each_changed(agents::lost_agents{}, state_.lost_agents, add_node);  // their messages change
+  }
   observation::for_each_difference(previous.services.hosts, state_.services.hosts,
                                    [&](const auto* before, const auto* after) {
                                      if (before != nullptr && examine_address(*before->value)) {
@@ -75,7 +87,8 @@ bool problem_tracker::is_unmoved(const std::string& node) const {
 
 findings problem_tracker::examine_node_here(const std::string& name) const {
   const bool is_lost = state_.lost_agents.get(name) != nullptr;
-  auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmoved(name), is_lost, state_.grid);
+  auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmoved(name), is_lost, state_.grid,
+                            own_address_in(state_));
   if (auto old = examine_node_version(name, state_.stored, state_.grid)) found.push_back(*std::move(old));
   const auto* host = state_.services.find_host(name);
   if (auto lost = host != nullptr ? examine_address(*host) : std::nullopt) found.push_back(*std::move(lost));
@@ -121,7 +134,9 @@ void problem_tracker::update_replicas(const observed_state& previous) {
       set_findings("replica", replica.name, {});
     }
   }
-  for (const auto& replica : state_.replicas) set_findings("replica", replica.name, examine_replica(replica));
+  for (const auto& replica : state_.replicas) {
+    set_findings("replica", replica.name, examine_replica(replica, own_address_in(state_)));
+  }
 }
 
 void problem_tracker::update_applications(const observed_state& previous, names& nodes, names& groups) {

@@ -1,0 +1,38 @@
+#include "muster/grid/registry/probes/address_watch.hpp"
+
+#include <utility>
+
+#include "muster/os/host_addresses.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::probes {
+namespace {
+
+/// Empty if there is none, as behind NAT.
+std::string first_external_address(const catalog::encoded_proxy& published) {
+  const auto external = os::read_local_network().external;
+  for (const auto& endpoint : ip_endpoints_of(published.view())) {
+    for (const auto& text : os::addresses_of(std::string{endpoint.host}).value_or(std::vector<std::string>{})) {
+      if (const auto address = config::parse_ip_address(text); address && external.contains(*address)) return text;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+address_watch::address_watch(catalog::encoded_proxy published, std::function<void(std::string)> on_change)
+    : on_change_{std::move(on_change)} {
+  strand_.post([this, published = std::move(published)] {
+    address_ = first_external_address(published);
+    if (!address_.empty()) look();
+  });
+}
+
+void address_watch::look() {
+  const bool is_lost = !os::may_be_own_address(address_);
+  if (std::exchange(is_lost_, is_lost) != is_lost) on_change_(is_lost ? address_ : "");
+  strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });
+}
+
+}  // namespace muster::probes
