@@ -495,6 +495,8 @@ void registry_process::start() {
           [this] { return map_warning(); },
           [this] { setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_->directory.path())); }},
       std::bind_front(&registry::service::set_condition, &service));
+  address_.emplace(core_->host().endpoints().published.internal,
+                   std::bind_front(&registry::service::set_lost_address, &service));
 }
 
 registry_process::~registry_process() {

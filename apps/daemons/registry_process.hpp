@@ -25,6 +25,7 @@
 #include "muster/grid/ice/nodes/node_listener.hpp"
 #include "muster/grid/ice/plugins/plugin_facade.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
+#include "muster/grid/registry/probes/address_watch.hpp"
 #include "muster/grid/registry/probes/condition_watch.hpp"
 #include "muster/grid/registry/probes/service_prober.hpp"
 #include "muster/grid/registry/probes/stall_thread.hpp"
@@ -224,6 +225,7 @@ class registry_process final : public daemon_process {
   std::optional<replica_core> core_;
   std::optional<probes::stall_thread> stall_;
   std::optional<probes::condition_watch> condition_;
+  std::optional<probes::address_watch> address_;
   std::optional<replica_front_ends> front_ends_;
   std::unique_ptr<ice::import_keeper> import_;
 };
