@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,11 +13,14 @@
 #include "muster/config/arbiter_connector.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/message/inbound.hpp"
+#include "muster/net/cluster_address.hpp"
 #include "muster/net/sockets.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/entropy.hpp"
+#include "muster/os/host_addresses.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/runtime/address_follower.hpp"
 #include "muster/runtime/ice_support.hpp"
 #include "muster/runtime/join_plan.hpp"
 #include "muster/runtime/named_seeds.hpp"
@@ -51,12 +55,32 @@ result<void> check_seeds_can_answer(const join_plan& plan) {
   return fail(errc::invalid_argument, "the seed '{}' {}", seeds.front(), loopback_remedy);
 }
 
-/// Returns the function that resolves host names. A resolver costs a thread, so create one only if a seed needs it.
+/// The hosts on which the node listens, and those that it publishes.
+std::set<std::string> own_hosts_of(const net::transport_options& transport) {
+  std::set<std::string> out;
+  for (const auto& text : {transport.listen, transport.published}) {
+    for (const auto& endpoint : config::parse_endpoints(text).value_or(std::vector<config::endpoint_text>{})) {
+      out.insert(endpoint.host.value_or(config::value_of(transport.properties, "Ice.Default.Host")));
+    }
+  }
+  return out;
+}
+
+/// Returns the function that resolves the seeds' names, and checks the node's own names in the background. A resolver
+/// costs a thread, so create one only if there is a name.
 named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log> log) {
-  if (plan.seed_names.empty()) return [](const std::string&, const named_seeds::lookup_done&) {};
-  return [resolver = std::make_shared<os::name_resolver>(), log = std::move(log),
-          may_warn = std::make_shared<std::atomic<bool>>(plan.has_default_address)](const std::string& host,
-                                                                                    named_seeds::lookup_done on_done) {
+  auto own_names = own_hosts_of(plan.transport_options);
+  std::erase_if(own_names, std::not_fn(os::is_network_name));
+  if (plan.seed_names.empty() && own_names.empty()) return [](const std::string&, const named_seeds::lookup_done&) {};
+  const auto resolver = std::make_shared<os::name_resolver>();
+  for (const auto& name : own_names) {
+    resolver->look_up(name, [name, log](const result<std::vector<std::string>>& found) {
+      const auto warning = found ? os::loopback_warning(name, *found) : std::nullopt;
+      if (warning) log->write(event{severity::warning, "name_is_loopback"}.with("why", *warning));
+    });
+  }
+  return [resolver, log = std::move(log), may_warn = std::make_shared<std::atomic<bool>>(plan.has_default_address)](
+             const std::string& host, named_seeds::lookup_done on_done) {
     (void)resolver->look_up(host, [=, on_done = std::move(on_done)](const result<std::vector<std::string>>& found) {
       if (found && *may_warn && std::ranges::none_of(*found, os::may_be_own_address) && may_warn->exchange(false)) {
         log->write(event{severity::warning, "seed_cannot_answer"}.with(
@@ -125,9 +149,14 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   result<listed_seeds::source> listed;
   if (!plan->seed_service.empty()) listed = follow_service_seed(system, *plan, log);
   if (!listed) return fail(std::move(listed).error());
-  auto make_transport = [log, ice, listed = *std::move(listed), readers = *poller,
-                         options = std::move(plan->transport_options), names = plan->seed_names,
+  const bool may_move = plan->node.rejoin && plan->transport_options.published.empty() &&
+                        std::ranges::any_of(own_hosts_of(plan->transport_options), net::is_wildcard);
+  // Only `make_transport` keeps this, so it expires when the node can no longer rejoin.
+  const auto addresses = may_move ? std::make_shared<address_follower::addresses_at_start>() : nullptr;
+  auto make_transport = [log, ice, addresses, listed = *std::move(listed), readers = *poller,
+                         options = plan->transport_options, names = plan->seed_names,
                          look_up = make_lookup(*plan, log)]() -> result<std::shared_ptr<transport>> {
+    if (addresses) addresses->with([](auto& known) { known = os::read_local_network().external; });
     auto made = ice != nullptr && !options.is_guest
                     ? ice->make_transport(options, *log, readers)
                     : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
@@ -146,6 +175,12 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                     .make_transport = std::move(make_transport),
                                     .arbiter = *std::move(arbiter_port)});
   if (!joined) return joined;
+  if (addresses) {
+    // The spawn fails only if the system is shutting down.
+    (void)system.try_spawn_system<address_follower>(
+        {.name = fmt::format("cluster/address-follower-{}", (*joined)->self().incarnation)}, std::ref(system), *joined,
+        std::weak_ptr{addresses});
+  }
   if (pool != nullptr && plan->slow_turn) pool->set_slow_turn(*plan->slow_turn);
   if (*pages) serve_pages(system, *joined, *std::move(pages));
   return joined;

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "muster/cluster/node.hpp"
+#include "muster/config/ip_network.hpp"
+
+namespace muster::cluster {
+
+/// Makes a member that listens on a wildcard rejoin when its machine's address has changed. A node keeps its address
+/// until it ends, so the others would answer to the old one for ever.
+///
+/// A rejoin restarts singletons and entities. So the node rejoins only if the machine has an address that the node does
+/// not publish, and the node has either lost its *main address*, which routes to the other members, or has not joined
+/// yet. Internal to this folder.
+class address_follower final : public actor<bool> {
+ public:
+  /// `os::local_network::external` at the time when the node's current transport was made.
+  using addresses_at_start = actor_kernel::guarded<std::set<config::ip_address>>;
+
+  /// The actor stops when `published` expires.
+  address_follower(std::reference_wrapper<actor_system> system, std::shared_ptr<node> member,
+                   std::weak_ptr<addresses_at_start> published)
+      : system_{system.get()}, node_{std::move(member)}, published_{std::move(published)} {}
+
+  void on_start(context& self) override;
+  void receive(context& self, bool tick) override;
+
+ private:
+  actor_system& system_;
+  const std::shared_ptr<node> node_;
+  const std::weak_ptr<addresses_at_start> published_;
+  std::optional<config::ip_address> main_address_;
+};
+
+}  // namespace muster::cluster
