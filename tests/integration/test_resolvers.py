@@ -115,6 +115,16 @@ class ResolverTest(RecipeTest):
         self.start_dnsmasq()
         self.assert_curl_follows_the_service()
 
+    def test_dnsmasq_does_not_follow_the_cname_of_a_service_with_a_host_name(self):
+        self.write_etc("dnsmasq.d/external.conf", "host-record=db.example,192.0.2.7\n")
+        self.start_dnsmasq()
+        self.muster("services", "register", "db", "--port", 5432, "--address", "db.example")
+
+        def answers(name):
+            return run("dig", "@127.0.0.1", "+short", name).stdout.split()
+        self.assertEqual(answers("db.example"), ["192.0.2.7"])
+        self.assertEqual(wait_until(lambda: answers("db.service.consul"), "the service is known"), ["db.example."])
+
     def test_grpc_has_no_outage_when_its_only_known_copy_stops_or_in_a_rolling_update(self):
         def deploy(version):
             self.muster("run", "rpc", "--copies", 2, "--port", 50051, "--as", "root", "--env", f"VERSION={version}",
