@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "apps/subcommands.hpp"
+#include "muster/grid/catalog/release.hpp"
 #include "muster/grid/daemon/daemon.hpp"
 #include "muster/grid/daemon/log.hpp"
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/service_notify.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
-#include "muster/grid/registry/release.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/signals.hpp"
 
@@ -32,7 +32,7 @@ result<void> examine_successor(const daemon_description& description, const os::
   constexpr std::string_view name = "muster ";
   if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
   // Later releases look at the stored data in their trial.
-  if (!registry::is_at_least(version->substr(name.size()), "0.5")) {
+  if (!catalog::is_at_least(version->substr(name.size()), catalog::release_with::state_check_on_reload)) {
     return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
                 *version);
   }
