@@ -318,6 +318,7 @@ void follower::observe(const self_description& other, instant now) {
       return search(now);
     }
     if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
+    if (stage_ == stage::searching) hurry_search_for(other, now);
     return;
   }
   if (compare(session_->master.history, other.history).is_successor()) {
@@ -326,6 +327,16 @@ void follower::observe(const self_description& other, instant now) {
     end_session(refusal::lower_term, text);
     lose_master(text, now);
   }
+}
+
+void follower::hurry_search_for(const self_description& master, instant now) {
+  const auto& answers = discovery_.answers();
+  const auto earlier =
+      std::ranges::find(answers, master.incarnation, [](const auto& one) { return one.replica.incarnation; });
+  if (earlier != answers.end() && is_serving_master(earlier->replica)) return;
+  failures_ = 0;
+  // If the master has not answered yet, it may just be far away, so the search keeps its time.
+  if (earlier != answers.end()) discovery_.end_by(now + shared_.options.discovery_grace);
 }
 
 void follower::announce_endpoints(instant now) {

@@ -118,6 +118,9 @@ class follower {
 
   // follower.cpp: from searching to an open session
   void search(instant now);
+  /// A master has announced itself during a search, which may have asked it too early and now only waits for dead
+  /// addresses. In that case, the next search follows soon.
+  void hurry_search_for(const self_description& master, instant now);
   void back_off(instant now);
   void finish_search(instant now);
   /// Whether `master` is serving, has this replica's database id, and has at least this replica's term number. If this
