@@ -35,6 +35,13 @@ class AppUpdateTest(NodeTest):
         self.assertEqual(self.ask("a.Hello", property_name="Colour"), "blue")
         self.assertEqual(self.admin.getServerPid("a"), self.pid)
 
+    def test_sync_does_not_conceal_that_the_node_of_a_changed_server_is_down(self):
+        self.node.kill()
+        self.node.wait_down()
+        self.assertNotIn("is down", self.app("sync"))
+        self.write("blue")
+        self.assertIn("node 'node1' is down", self.app("sync"))
+
     def test_restart_restarts_each_server_that_was_started_with_other_properties(self):
         self.write("blue")
         self.assertIn("servers restarted: a\n", self.app("diff", "--restart"))

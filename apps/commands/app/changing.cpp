@@ -202,6 +202,27 @@ void warn_of_unseen_nodes(const std::vector<valid_file>& files, const grid_conne
   }
 }
 
+/// The report lists the servers as changed, although some may still run as before.
+void warn_of_down_nodes(const planned_change& change, const grid_connection& grid, report& out) {
+  if (!change.after) return;
+  std::set<std::string> ids{change.servers.changed.begin(), change.servers.changed.end()};
+  ids.insert(change.servers.restarted.begin(), change.servers.restarted.end());
+  std::set<std::string> affected;
+  for (const auto& server : change.after->expanded.servers) {
+    if (ids.contains(server.id)) affected.insert(server.node);
+  }
+  if (affected.empty()) return;
+  const auto seen = grid.seen_nodes();
+  const auto nodes = grid.call_route("GET", {"nodes"});
+  if (!seen || !nodes) return;  // IceGrid has no routes
+  for (const auto& node : nodes->as_array()) {
+    const auto name = operate::field(node, "name");
+    if (operate::field(node, "state") == "down" && affected.contains(name) && std::ranges::count(*seen, name) != 0) {
+      out.warn(fmt::format("node '{}' is down; its servers change once it connects, and may restart then", name));
+    }
+  }
+}
+
 /// The master also refuses to overrun a running rollout, but by then an earlier file may be deployed.
 void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
                     const grid_connection& grid, report& out) {
@@ -264,6 +285,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   for (planned_change& change : *changes) {
     if (const auto done = carry_out(line, change, access); !done) return report_refusal(change, done.error(), out);
     report_change(line, change, out);
+    if (!line.allows_down_nodes) warn_of_down_nodes(change, **access.connect(), out);
   }
 }
 
