@@ -100,8 +100,10 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
   if (!os::is_well_formed_host(unreached)) {
     return fail(errc::invalid_argument, "--join {}: expected a host name or an IP address", unreached);
   }
-  return fail(errc::unavailable, "--join {}: this machine finds no way there; give its own address with --bind",
-              unreached);
+  return fail(
+      errc::unavailable,
+      "--join {}: this machine cannot resolve that host, or has no route to it; give its own address with --bind",
+      unreached);
 }
 
 result<void> check_reach(const agent_plan& plan) {
@@ -287,7 +289,9 @@ result<void> check_addresses(const agent_plan& plan) {
 
 bool has_moved(const agent_plan& plan) {
   const auto source = default_bind_of(plan.servers);
-  return source && *source != plan.options.bind;
+  // IPv6 often outlasts a short loss of IPv4. The agent would never move back, and its programs may not listen there.
+  const auto is_version_6 = [](const std::string& address) { return address.find(':') != std::string::npos; };
+  return source && *source != plan.options.bind && is_version_6(*source) == is_version_6(plan.options.bind);
 }
 
 result<void> consider_properties(agent_plan& plan, const config::property_map& given) {

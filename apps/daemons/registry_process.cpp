@@ -340,6 +340,17 @@ void replica_core::start() {
   has_started_ = true;
 }
 
+catalog::encoded_proxy replica_core::publish_current_addresses() {
+  std::packaged_task<catalog::encoded_proxy()> publish{[this] {
+    host_->publish_current_addresses();
+    peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
+    return host_->endpoints().published.internal;
+  }};
+  auto published = publish.get_future();
+  background_.post(std::move(publish));
+  return published.get();
+}
+
 void replica_core::attach_gateway(gateway::view_sink sink) {
   strand_.post([this, sink = std::move(sink)] {
     to_gateway_ = sink;
@@ -496,7 +507,8 @@ void registry_process::start() {
           [this] { setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_->directory.path())); }},
       std::bind_front(&registry::service::set_condition, &service));
   address_.emplace(core_->host().endpoints().published.internal,
-                   std::bind_front(&registry::service::set_lost_address, &service));
+                   probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),
+                                                std::bind_front(&registry::service::set_lost_address, &service)});
 }
 
 registry_process::~registry_process() {

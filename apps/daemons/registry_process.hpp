@@ -116,6 +116,8 @@ class replica_core {
 
   [[nodiscard]] registry::service& service() const { return *service_; }
   [[nodiscard]] const ice::registry_host& host() const { return *host_; }
+  /// See `probes::address_watch::ports::publish`. Blocks until the background thread has done it.
+  [[nodiscard]] catalog::encoded_proxy publish_current_addresses();
   [[nodiscard]] arbiter::port* arbiter() const { return workers_.arbiter.get(); }
   [[nodiscard]] front_end::http_door& http_door() { return *http_door_; }
   /// Call it once, before `start`. The server must end before the core.

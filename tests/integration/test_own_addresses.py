@@ -95,6 +95,15 @@ class LateNetworkTest(DaemonTest):
         change_address(self.a, "add", self.a.host)
         self.assert_slave_joins()
 
+    def test_a_master_that_starts_before_its_link_is_up_does_not_stay_unreachable(self):
+        change_address(self.a, "delete", self.a.host)
+        self.a.run("ip", "link", "set", "eth0", "down")
+        wait_log(self.start_registry(self.a, "*"), "event=serving")
+        self.a.run("ip", "link", "set", "eth0", "up")
+        change_address(self.a, "add", self.a.host)
+        self.assert_slave_joins()
+        wait_log(self.start_node(self.b, self.locator), "event=session_opened replica=Master")
+
     def test_nodes_and_agents_do_not_give_up_if_their_name_is_late(self):
         third = self.add_machine("c")
         daemons = {
@@ -160,6 +169,26 @@ class WrongAddressTest(DaemonTest):
         self.assertNotIn("forget", status)
         change_address(self.a, "add", self.a.host)
         wait_status(lambda status: "nodes forget c" in status and not re.search("address_lost|slave_missing", status))
+
+    def test_a_master_with_a_new_address_does_not_stay_unreachable_under_its_name(self):
+        master = self.start_registry(self.a, "*")
+        self.assert_slave_joins()
+        change_address(self.a, "delete", self.a.host)
+        change_address(self.a, "add", self.a.host + "0")
+        self.network.set_name("a.test", self.a.host + "0")
+        node = self.start_node(self.b, self.locator.replace(self.a.host, "a.test"))
+        wait_log(node, "event=session_opened replica=Master")
+        wait_log(master, "problem_found kind=address_lost")
+
+    def test_an_agent_that_loses_ipv4_for_a_while_does_not_move_to_ipv6(self):
+        self.network.set_name("a.test", self.a.host, self.network.add_ipv6_address(self.a))
+        self.network.add_ipv6_address(self.b)
+        server = self.a.start("--server", "--bind", self.a.host, "--insecure")
+        self.b.start("--join", "a.test", "--insecure")
+        change_address(self.b, "delete", self.b.host)
+        server.wait_log("event=node_down")
+        change_address(self.b, "add", self.b.host + "0")
+        wait_until(lambda: self.b.host + "0" in self.a.call("127.0.0.1", "catalog/nodes")[1], "b has its new address")
 
     def test_a_registry_without_a_host_reports_its_lost_address_and_not_a_bridge(self):
         master = self.start_registry(self.a, "*")

@@ -14,15 +14,15 @@ namespace muster::ice {
 /// endpoints, so that they learn that it is empty. It has no data, so it refuses all other requests with one sentence.
 class founding_servant final : public Ice::Locator {
  public:
-  /// `replica` is `<instance>/MusterReplica` at the internal endpoints.
-  founding_servant(std::string replica_name, std::shared_ptr<Ice::ObjectPrx> replica)
-      : replica_name_{std::move(replica_name)}, replica_{std::move(replica)} {}
+  /// `replica` is `<instance>/MusterReplica`, which the `internal` adapter serves.
+  founding_servant(std::string replica_name, Ice::Identity replica, Ice::ObjectAdapterPtr internal)
+      : replica_name_{std::move(replica_name)}, replica_{std::move(replica)}, internal_{std::move(internal)} {}
 
   using proxy_reply = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
   using failure_reply = std::function<void(std::exception_ptr)>;
 
   void findObjectByIdAsync(Ice::Identity id, proxy_reply response, failure_reply, const Ice::Current&) const override {
-    id == replica_->ice_getIdentity() ? response(replica_) : refuse();
+    id == replica_ ? response(internal_->createDirectProxy(id)) : refuse();
   }
   void findAdapterByIdAsync(std::string, proxy_reply, failure_reply, const Ice::Current&) const override { refuse(); }
   [[nodiscard]] std::shared_ptr<Ice::LocatorRegistryPrx> getRegistry(const Ice::Current&) const override { refuse(); }
@@ -34,7 +34,8 @@ class founding_servant final : public Ice::Locator {
   }
 
   const std::string replica_name_;
-  const std::shared_ptr<Ice::ObjectPrx> replica_;
+  const Ice::Identity replica_;
+  const Ice::ObjectAdapterPtr internal_;
 };
 
 }  // namespace muster::ice

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "muster/base/event.hpp"
@@ -18,7 +19,7 @@ namespace muster::ice {
 struct locator_servant_options {
   /// The proxy through which other replicas call this one. `findObjectById` returns it for `<instance>/MusterReplica`.
   /// By sending that request to one of the locator's endpoints, a peer learns which replica listens there.
-  catalog::encoded_proxy replica;
+  std::function<catalog::encoded_proxy()> replica;
   std::uint64_t seed{};  ///< for random choices among the adapters of a replica group
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
   bool logs_unknown{false};

@@ -111,6 +111,24 @@ registry::replica_endpoints registry_host::endpoints() const {
 
 void registry_host::start() { internal_->activate(); }
 
+void registry_host::publish_current_addresses() {
+  std::unique_lock lock{mutex_};
+  const std::vector adapters{internal_, client_, server_, session_manager_, admin_session_manager_};
+  lock.unlock();
+  try {
+    for (const auto& adapter : adapters) {
+      if (!adapter || !communicator_->getProperties()->getProperty(adapter->getName() + ".PublishedHost").empty()) {
+        continue;
+      }
+      adapter->refreshPublishedEndpoints();
+      (void)publish_host(*adapter, options_.host_name);  // only a `PublishedHost` can be invalid
+    }
+    service_->set_endpoints(endpoints());
+  } catch (const Ice::Exception&) {
+    exit_unless_closed();
+  }
+}
+
 void registry_host::close() {
   std::vector<Ice::ObjectAdapterPtr> adapters;
   {
@@ -143,8 +161,8 @@ void registry_host::open_for_founding() {
   founding_ = *std::move(adapter);
   const auto& settings = options_.settings;
   try {
-    const auto replica = internal_->createDirectProxy({"MusterReplica", settings.instance_name});
-    founding_->add(std::make_shared<founding_servant>(settings.replica_name, replica),
+    const Ice::Identity replica{"MusterReplica", settings.instance_name};
+    founding_->add(std::make_shared<founding_servant>(settings.replica_name, replica, internal_),
                    {"Locator", settings.instance_name});
     founding_->activate();
   } catch (const Ice::Exception&) {
@@ -243,7 +261,9 @@ void registry_host::add_own_servants() {
   const auto& settings = options_.settings;
   const auto& instance = settings.instance_name;
   // Other replicas and nodes look up this identity at the locator to learn this replica's internal endpoints.
-  auto replica = published_endpoints(internal_).with_identity({"MusterReplica", instance});
+  auto replica = [internal = internal_, instance] {
+    return published_endpoints(internal).with_identity({"MusterReplica", instance});
+  };
   auto* const icegrid = options_.icegrid;
   const auto for_clients = [&](const std::shared_ptr<Ice::Object>& servant) {
     const auto referring = with_referrals(servant, *service_, settings.replica_name);

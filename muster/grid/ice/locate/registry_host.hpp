@@ -99,6 +99,9 @@ class registry_host final : public registry::listener {
   void attach(registry::service& service) noexcept { service_ = &service; }
   /// Starts to accept requests from other replicas.
   void start();
+  /// Makes the endpoints without a host publish the addresses that the machine has now. Call it on the background
+  /// thread.
+  void publish_current_addresses();
   /// Closes the adapters for clients and servers, so that these programs try other replicas. Does not wait for requests
   /// in progress: the service answers them when it stops. Other replicas stay connected until the communicator is
   /// destroyed, so that the service can end its sessions with them cleanly. Any thread may call it, even more than

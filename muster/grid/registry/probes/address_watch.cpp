@@ -21,17 +21,22 @@ std::string first_external_address(const catalog::encoded_proxy& published) {
 
 }  // namespace
 
-address_watch::address_watch(catalog::encoded_proxy published, std::function<void(std::string)> on_change)
-    : on_change_{std::move(on_change)} {
+address_watch::address_watch(catalog::encoded_proxy published, ports replica) : replica_{std::move(replica)} {
   strand_.post([this, published = std::move(published)] {
     address_ = first_external_address(published);
-    if (!address_.empty()) look();
+    look();
   });
 }
 
 void address_watch::look() {
-  const bool is_lost = !os::may_be_own_address(address_);
-  if (std::exchange(is_lost_, is_lost) != is_lost) on_change_(is_lost ? address_ : "");
+  const bool is_lost = !address_.empty() && !os::may_be_own_address(address_);
+  if (address_.empty() || is_lost || is_lost_) {
+    if (const auto current = os::read_local_network().external; std::exchange(external_, current) != current) {
+      const auto published = replica_.publish();
+      if (address_.empty()) address_ = first_external_address(published);
+    }
+  }
+  if (std::exchange(is_lost_, is_lost) != is_lost) replica_.on_change(is_lost ? address_ : "");
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });
 }
 

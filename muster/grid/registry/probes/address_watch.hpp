@@ -1,24 +1,35 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <string>
 
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::probes {
 
 /// Checks once a second whether the machine still has a replica's address. That is the first published address which
-/// the machine had at the start, other than on loopback or on a bridge for containers.
+/// the machine has, other than on loopback or on a bridge for containers. While that address is missing, the replica
+/// publishes each change of the machine's addresses. It still reports the loss, because a locator may name the address.
 class address_watch {
  public:
-  /// `on_change` runs on the watch's thread. It gets the address when that is lost, and an empty text when it is back.
-  address_watch(catalog::encoded_proxy published, std::function<void(std::string)> on_change);
+  /// These run on the watch's thread.
+  struct ports {
+    /// Publishes the machine's current addresses, and returns the replica's internal endpoints.
+    std::function<catalog::encoded_proxy()> publish;
+    /// Gets the address when that is lost, and an empty text when it is back.
+    std::function<void(std::string)> on_change;
+  };
+
+  address_watch(catalog::encoded_proxy published, ports replica);
 
  private:
   void look();
 
-  const std::function<void(std::string)> on_change_;
+  const ports replica_;
+  std::set<config::ip_address> external_;  ///< at the last call of `publish`
   std::string address_;
   bool is_lost_{false};
   os::strand strand_{{.name = "address"}};
