@@ -43,7 +43,7 @@ result<ice::admin_client> registry_login::log_in() {
   warn_of_options_unused_by_ice(properties_, *properties);
   // Allow messages of 256 MiB, because a large application can exceed Ice's default limit of 1 MiB.
   properties->try_emplace("Ice.MessageSizeMax", "262144");
-  // If a replica hangs, give up early enough to try the next endpoint of the locator.
+  // If a replica hangs, give up early enough to try another one.
   properties->try_emplace("Ice.Override.ConnectTimeout", "4000");
   const auto locator = config::value_of(*properties, "Ice.Default.Locator");
   auto communicator = ice::make_client_communicator(*properties, locator);

@@ -39,7 +39,10 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
                                                          const std::string& path,
                                                          std::span<const std::string> targets_and_variables,
                                                          const std::filesystem::path& last_deployed_file) {
-  const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::for_writing);
+  using location = ice::admin_client::location;
+  const bool is_collocated = communicator->getProperties()->getPropertyAsInt("IceGrid.Node.CollocateRegistry") > 0;
+  const auto client = ice::admin_client::log_in(communicator, ice::admin_client::purpose::for_writing,
+                                                is_collocated ? location::collocated : location::remote);
   if (!client) return fail(client.error());
   auto options = descriptor::xml::options_from(targets_and_variables);
   options.default_templates = [&] { return client->default_templates(); };

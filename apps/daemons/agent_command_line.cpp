@@ -33,8 +33,9 @@ void add_agent_options(verb_parser& verb, agent_options& to) {
       "Also run a replica. With --join, a replica that has no data waits for a master or for `muster bootstrap`. "
       "Without --join, it bootstraps its own grid. After a restart, the replica resumes its last role.");
   verb.add_value("--join", "HOST,...", to.join,
-                 "The --bind addresses of all server agents. Append `:PORT` if the port is not 4061. One running "
-                 "server agent is enough to join: this agent learns the other addresses from it, and remembers them.")
+                 "The --bind addresses of all server agents, or a DNS name for them. Append `:PORT` if the port is "
+                 "not 4061. One running server agent is enough to join: this agent learns the other addresses from "
+                 "it, and remembers them.")
       ->delimiter(',');
   verb.add_value("--etcd", "URL,...", to.etcd,
                  "With --server: enable automatic failover, with etcd as the arbiter that decides which replica is the "

@@ -87,6 +87,11 @@ result<void> node_driver::recall() {
   return found_.leaves_grid ? files.forget_grid() : result<void>{};
 }
 
+bool node_driver::has_stored_locators() const {
+  return found_.grid && !found_.grid->replicas.empty() &&
+         std::ranges::none_of(found_.grid->replicas, [](const auto& replica) { return replica.client.is_null(); });
+}
+
 void node_driver::add_known_locators(const Ice::CommunicatorPtr& communicator) {
   if (!found_.grid) return;
   for (const auto& replica : found_.grid->replicas) {
@@ -139,7 +144,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
                   input_callback(&node::handle_replica_found));
   if (local_locator_ != nullptr) search_->ask_all_locators();
-  if (collocated_locator) search_->add(collocated_locator, grid_node::found_by::configuration);
+  if (collocated_locator) add_collocated_locator(collocated_locator);
   add_known_locators(communicator);
   calls_.emplace(communicator, std::move(users));
   condition_.emplace(
@@ -183,6 +188,7 @@ void node_driver::apply_effects() {
   for (const auto link : effects.closed_links) links_->close(link);
   for (const auto& link : effects.new_links) links_->open(link);
   if (!effects.strangers.empty()) search_->forget(effects.strangers);
+  if (!effects.members.empty()) search_->forget_all_but(effects.members);
   if (effects.wants_search) search_->ask(effects.connected_replicas);
   for (auto& happened : effects.for_agent) agent_->session(std::move(happened));
   if (local_locator_ != nullptr) serve_local_locator(effects);

@@ -63,9 +63,12 @@ class node_driver {
   void send_for_agent(node_protocol::link_id link, const bytes& content);
   void close_for_agent(node_protocol::link_id link);
   /// After `start`: a further place at which to look for replicas.
-  void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
-    search_->add(locator, origin);
+  void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) {
+    search_->add(locator, grid_node::found_by::hearsay);
   }
+  void add_collocated_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) { search_->add_collocated(locator); }
+  /// Whether `open` has found the locators of all replicas that the node knows.
+  [[nodiscard]] bool has_stored_locators() const;
   /// After `start`.
   [[nodiscard]] local_locator::node_access access();
   /// The locators of the replicas with which the node has sessions. Only the local locator calls it.

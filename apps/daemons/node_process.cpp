@@ -231,7 +231,7 @@ void node_process::start() {
     }
     if (!lifetime_.wait(registry_ready_)) return;
     const auto locator = use_collocated_locator();
-    starts_first ? driver_.add_locator(locator, grid_node::found_by::configuration) : start_driver(locator);
+    starts_first ? driver_.add_collocated_locator(locator) : start_driver(locator);
   } else {
     // A collocated registry logs this warning itself.
     if (const auto message = ice::own_certificate{properties_}.warning()) {
@@ -256,15 +256,15 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
   if (locator_) start_local_locator();
   const auto locator = communicator_->getDefaultLocator();
   const auto endpoints = locator->ice_getEndpoints();
-  if (!agent_ || endpoints.empty()) return;
-  // The servers of --join may all be gone by now.
+  if (!agent_ || endpoints.empty() || driver_.has_stored_locators()) return;
+  // The servers of --join may all be gone by now. Unlike the node's list, the agent's also has forgotten servers.
   for (const auto& server : agent_->driver().former_servers()) {
     const auto address = config::parse_host_port(server);
     if (!address) continue;
     try {
       const auto found = communicator_->stringToProxy(fmt::format(
           R"(any:{} -h "{}" -p {})", ice::is_secure(endpoints.front()) ? "ssl" : "tcp", address->host, address->port));
-      driver_.add_locator(locator->ice_endpoints(found->ice_getEndpoints()), grid_node::found_by::hearsay);
+      driver_.add_locator(locator->ice_endpoints(found->ice_getEndpoints()));
     } catch (const Ice::LocalException&) {
       // A file without an envelope may be damaged. The next replica that answers replaces it.
     }

@@ -123,7 +123,7 @@ void replica_links::receive(std::uint64_t peer, const trust::peer& origin, repli
     }
     if (verdict != replication::answer_verdict::counts) return;
     service_->handle_message(replication::peer_id{peer}, std::move(message));
-    return service_->handle_locator_answer(locator_address_of(machine), round->question.round);
+    return service_->handle_contact({.peer = locator_address_of(machine)}, round->question.round);
   }
   service_->handle_message(replication::peer_id{peer}, std::move(message));
 }
@@ -148,7 +148,7 @@ void replica_links::discover(replication::discover request) {
 void replica_links::ask_locator(const search_pointer& round, node_index machine, bool is_configured) {
   network_.ask_locator(machine_, machine, strand_.guarded([=, this](const network::replica_list& listed) {
     if (listed && machine == machine_) {
-      service_->handle_locator_answer(locator_address_of(machine), round->question.round);
+      service_->handle_contact({.peer = locator_address_of(machine)}, round->question.round);
     }
     for (const auto other : listed.value_or(std::vector<node_index>{})) {
       round->trails[other].is_configured |= is_configured;

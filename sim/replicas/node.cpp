@@ -329,7 +329,7 @@ void node::handle_message(peer_id from, replication::message message) {
   if (const auto* described = std::get_if<replication::description>(&message)) answer = *described;
   process_->replica->handle_message(from, std::move(message), local_now());
   if (!answer) return;
-  process_->replica->handle_locator_answer(answer->from.name);
+  process_->replica->handle_contact({.peer = answer->from.name}, answer->round);
   handle_discovery_answer(from, answer->round);
 }
 

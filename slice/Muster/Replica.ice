@@ -12,6 +12,9 @@ module Muster
     /// A proxy as marshalled in encoding 1.1. A null proxy has two zero bytes.
     sequence<byte> EncodedProxy;
 
+    /// Numeric IPv4 and IPv6 addresses.
+    sequence<string> AddressSeq;
+
     /// Why a registration that a slave forwarded has failed.
     enum RegistrationFailure
     {
@@ -64,5 +67,13 @@ module Muster
         /// master checks that itself. Returns the status, as in HTTP. Refused unless the caller is an active slave.
         int callRoute(string authorization, string address, bool isLocal, string method, string target, string body,
                       out string answer);
+
+        /// Returns this object with the replica's published internal endpoints. A caller that tries several addresses
+        /// learns from it which replica it has reached. Releases before 0.8.0 lack this operation and the next.
+        Object* getProxy();
+
+        /// Returns the addresses of the replica's machine, including those at which it does not listen. If the grid's
+        /// certificates have roles, only a server gets any.
+        AddressSeq getAddresses();
     }
 }

@@ -116,6 +116,8 @@ class RightsTest(LocatorTest):
             (Muster.Replica, "setServerProcess", NOBODY, lambda: peer().setServerProcess("s", bytes(2))),
             (Muster.Replica, "callRoute", NOBODY,
              lambda: peer().callRoute("Bearer " + replica.token, "", True, "GET", "/api/v1/tokens", "")[0] == 200),
+            (Muster.Replica, "getProxy", ANYONE, lambda: peer().getProxy() is not None),
+            (Muster.Replica, "getAddresses", {"server"}, lambda: bool(peer().getAddresses())),
             (Muster.Replica, "inspect", NOBODY, inspects),
             (Muster.Replica, "shutdown", NOBODY, shuts_down),
         ]

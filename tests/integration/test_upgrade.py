@@ -17,8 +17,10 @@ from support.ice_client import communicator, locator_of
 from support.members import PATIENT, Member, MemberTest, once_each
 from support.objects import wait_active_slaves
 from support.placement_test import start_serving, wait_served
+from support.privileges import needs_namespaces
 from support.receptionists import UNSUSPECTING, Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
+from test_bridge_addresses import ThreeReplicasTest
 import test_callers as callers
 import test_routing as routing
 
@@ -301,6 +303,18 @@ class RegistryTest(EachRegistry, unittest.TestCase):
         self.run_admin(master, "application remove Shop")
         muster("backup", "restore", saved, "--allow-down", "--locator", self.grid.locator)
         self.assertIn("shop", self.run_admin(master, "object list").split())
+
+
+@needs_namespaces
+class BridgesWith070Test(ThreeReplicasTest):
+    def test_a_replica_that_cannot_identify_itself_is_reached_among_its_dead_addresses(self):
+        self.lose_master_after_a_change()
+        self.newer.stop()
+        self.newer.program = RELEASED
+        self.newer.start(wait=False).wait_accepting()
+        self.assert_start_as_master_is_refused("slave 'newer' holds")
+        self.stale.start(wait=False).wait_accepting()
+        self.add_node(self.stale.machine).start().wait_log("event=session_opened replica=newer")
 
 
 class ClusterWith060Test(ClusterTest):

@@ -10,6 +10,7 @@
 #include "apps/common/unused_options.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/grid/ice/move/obstacles.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
 namespace muster::apps {
@@ -45,7 +46,9 @@ std::string only_port_of(const Ice::ObjectPrx& proxy) {
 
 /// See `ice::find_obstacles`.
 config::property_map stock_ports_of(const ice::admin_client& client) {
-  const auto locator = client.proxy()->ice_getCommunicator()->getDefaultLocator();
+  constexpr std::chrono::seconds timeout{10};
+  const auto locator = Ice::uncheckedCast<Ice::LocatorPrx>(
+      ice::connect_or_throw({client.proxy()->ice_getCommunicator()->getDefaultLocator(), timeout}));
   config::property_map out{{"Server", only_port_of(*locator->getRegistry())}};
   for (const auto& manager : client.proxy()->getObjectInfosByType("::Glacier2::SessionManager")) {
     const auto id = manager.proxy->ice_getIdentity();

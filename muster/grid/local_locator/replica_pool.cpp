@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 #include "muster/grid/ice/locate/registry_alias.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -19,7 +20,7 @@ constexpr duration pool_tick_interval = milliseconds{50};
 constexpr duration ping_delay = milliseconds{150};
 constexpr duration ping_answer_time = milliseconds{350};
 constexpr int ping_timeout_ms = 3000;
-constexpr int registration_timeout_ms = 30'000;
+constexpr duration registration_timeout = seconds{30};
 /// An old answer is worse than a late one, so a busy replica gets this long.
 constexpr duration alone_delay = seconds{2};
 constexpr duration replica_wait_max = seconds{3};
@@ -142,13 +143,19 @@ void replica_pool::send(const job_pointer& open, const replica_pointer& target) 
   const auto on_refusal = [on_failure](const std::exception_ptr& failure) {
     on_failure(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, ice::to_text(failure)}));
   };
+  const auto on_connected = [=, inbox = inbox_](const ice::peer_outcome& outcome) {
+    if (!outcome) return on_refusal(outcome.error().attempts.front().cause);
+    inbox->post([=] {
+      if (open->call->is_open()) invoke(*outcome->proxy, on_refusal);  // else the caller may have registered again
+    });
+  };
   target->locator->getRegistryAsync(
-      [=, inbox = inbox_](const std::shared_ptr<Ice::LocatorRegistryPrx>& registry) {
-        inbox->post([=, plain = without_tls(registry)] {
-          if (!open->call->is_open()) return;  // the caller may have made a later registration
-          if (plain) return invoke(*plain->ice_invocationTimeout(registration_timeout_ms), on_refusal);
-          finish(ice_answer::failure("the replicas take this registration only over TLS; use their locator"));
-        });
+      [=](const std::shared_ptr<Ice::LocatorRegistryPrx>& registry) {
+        const auto plain = without_tls(registry);
+        if (!plain) {
+          return finish(ice_answer::failure("the replicas take this registration only over TLS; use their locator"));
+        }
+        ice::peer_connector::of(plain->ice_getCommunicator())->connect({plain, registration_timeout}, on_connected);
       },
       on_failure);
 }

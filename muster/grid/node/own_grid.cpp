@@ -11,16 +11,22 @@ namespace {
 
 constexpr std::size_t known_replicas_max = 128;
 
-bool share_a_host(const catalog::encoded_proxy& left, const catalog::encoded_proxy& right) {
-  const auto left_endpoints = ip_endpoints_of(left.view());
-  return std::ranges::any_of(ip_endpoints_of(right.view()), [&](const catalog::ip_endpoint& endpoint) {
-    return std::ranges::count(left_endpoints, endpoint.host, &catalog::ip_endpoint::host) != 0;
-  });
+bool has_all_hosts_of(const catalog::encoded_proxy& whole, const catalog::encoded_proxy& part) {
+  const auto endpoints = ip_endpoints_of(whole.view());
+  return part.has_endpoints() &&
+         std::ranges::all_of(ip_endpoints_of(part.view()), [&](const catalog::ip_endpoint& endpoint) {
+           return std::ranges::count(endpoints, endpoint.host, &catalog::ip_endpoint::host) != 0;
+         });
+}
+
+/// One common address is not enough, because all machines with Docker have 172.17.0.1.
+bool are_on_one_machine(const catalog::encoded_proxy& left, const catalog::encoded_proxy& right) {
+  return has_all_hosts_of(left, right) || has_all_hosts_of(right, left);
 }
 
 /// A name alone proves nothing, because most grids have a `Master`. The internal port may change at each start.
 bool is_in_place_of(const node_protocol::replica_address& other, const node_protocol::replica_address& known) {
-  if (other.name == known.name) return share_a_host(other.internal, known.internal);
+  if (other.name == known.name) return are_on_one_machine(other.internal, known.internal);
   return catalog::endpoints_text(other.internal.view()) == catalog::endpoints_text(known.internal.view());
 }
 

@@ -37,6 +37,8 @@ class own_grid {
   /// may never have met a replica, so it can drop only one that it has listed in its own `term`.
   void set_replicas(std::vector<node_protocol::member> all, std::uint64_t term);
   void add_replicas(const std::vector<node_protocol::replica_address>& active);
+  /// The machine must have a grid.
+  [[nodiscard]] const std::vector<node_protocol::member>& replicas() const { return current_->replicas; }
   [[nodiscard]] std::size_t replica_count() const noexcept { return current_ ? current_->replicas.size() : 0; }
 
   /// Empty until a source has shown one.

@@ -85,6 +85,20 @@ TEST(a_nodes_grid, changes_also_if_the_replicas_of_the_other_database_do_not_lis
   EXPECT_TRUE(node.subscribes_to(node.meet("a", /*port=*/1, master_of(second_database, {{"a", proxy_at(1)}}))));
 }
 
+TEST(a_nodes_grid, is_not_left_for_a_stranger_that_only_shares_the_address_of_a_docker_bridge) {
+  const auto with_bridge = [](std::uint8_t host) {
+    const auto real = proxy_at(2, host);
+    const auto bridge = proxy_at(2, 'd');
+    return catalog::encoded_proxy::merge_endpoints(real.view(), std::vector{real.view(), bridge.view()});
+  };
+  auto grid = grid_of_two();
+  grid.replicas.back().address.internal = with_bridge('h');
+  test_node node{{.grid = grid, .locator_addresses = {"h:11"}}};
+  const auto stranger = node.connect(/*port=*/3, master_of(second_database, {{"b", with_bridge('s')}}),
+                                     /*session_timeout=*/{}, found_by::configuration, "a");
+  EXPECT_FALSE(node.subscribes_to(stranger));
+}
+
 TEST(a_nodes_grid, does_not_wait_for_a_replica_that_was_forgotten) {
   restarted_node node;
   const auto before = node.meet("a", /*port=*/1, master_of(first_database, {{"a", proxy_at(1)}}));

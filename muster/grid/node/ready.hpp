@@ -129,6 +129,9 @@ struct ready {
   /// With `wants_search`: the internal endpoints, as text, of the replicas with which the node has sessions. The driver
   /// may believe their locators about further locators.
   std::set<std::string> connected_replicas;
+  /// With `wants_search`, while the node hears its master: all replicas of the grid. The driver first forgets the
+  /// learned locators of any others, which an operator has removed.
+  std::vector<node_protocol::member> members;
   /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
   std::set<std::string> strangers;
   std::vector<node_protocol::reply> local_replies;            ///< see `node::handle_local_request`

@@ -258,6 +258,7 @@ void replica_sessions::search_if_due() {
   if (shared_.now < search_at_) return;
   const bool has_master = hears_source() && replica_of(*source_).status.is_master && !was_source_outdated_;
   shared_.effects.wants_search = true;
+  if (has_master && !replica_of(*source_).members.empty()) shared_.effects.members = grid_.replicas();
   for (const auto& [endpoints, peer] : replicas_) {
     if (peer.is_open) shared_.effects.connected_replicas.insert(endpoints);
   }

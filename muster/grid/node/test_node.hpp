@@ -13,9 +13,10 @@
 
 namespace muster::grid_node {
 
-/// Returns the proxy "x:tcp -h h -p `port`".
-inline catalog::encoded_proxy proxy_at(std::uint8_t port) {
-  const bytes encoded{1, 'x', 0, 0, 0, 0, 1, 0, 1, 1, 1, 1, 0, 17, 0, 0, 0, 1, 1, 1, 'h', port, 0, 0, 0, 1, 0, 0, 0, 0};
+/// Returns the proxy "x:tcp -h `host` -p `port`".
+inline catalog::encoded_proxy proxy_at(std::uint8_t port, std::uint8_t host = 'h') {
+  const bytes encoded{1, 'x', 0, 0, 0, 0,    1,    0, 1, 1, 1, 1, 0, 17, 0,
+                      0, 0,   1, 1, 1, host, port, 0, 0, 0, 1, 0, 0, 0,  0};
   return catalog::encoded_proxy::read(encoded).value();
 }
 

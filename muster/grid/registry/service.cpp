@@ -468,9 +468,13 @@ void service::handle_discovery_complete(std::uint64_t round) {
   strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
 }
 
-void service::handle_locator_answer(std::string locator, std::uint64_t round) {
+void service::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
   strand_.post(
-      [this, round, locator = std::move(locator)] { driver_.replica().handle_locator_answer(locator, round); });
+      [this, round, addresses = std::move(addresses)] { driver_.replica().handle_locators(addresses, round); });
+}
+
+void service::handle_contact(replication::contact outcome, std::uint64_t round) {
+  strand_.post([this, round, outcome = std::move(outcome)] { driver_.replica().handle_contact(outcome, round); });
 }
 
 void service::forget_replica(replication::replica_info replica) {

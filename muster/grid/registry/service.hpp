@@ -172,8 +172,9 @@ class service {
   void handle_peer_gone(replication::peer_id peer);
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
-  /// See `replica::handle_locator_answer`.
-  void handle_locator_answer(std::string locator, std::uint64_t round = 0);
+  /// See the functions of `replication::replica`.
+  void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
+  void handle_contact(replication::contact outcome, std::uint64_t round);
   /// A replica of another database has answered at the address of this known replica.
   void forget_replica(replication::replica_info replica);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.

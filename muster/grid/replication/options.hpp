@@ -40,7 +40,8 @@ struct options {
   std::size_t active_slaves_min{0};
   /// An arbiter decides who is master. The replica then starts as a slave, whatever its `role`.
   bool has_arbiter{false};
-  /// An empty replica creates a grid only after an answer from each of these addresses.
+  /// An empty replica creates a grid only after an answer from each of these endpoints. If there are any,
+  /// `replica::handle_locators` replaces them with their addresses.
   std::vector<std::string> locators{};
   /// With an arbiter: follows the advice to delete the record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};

@@ -181,9 +181,15 @@ class replica::state {
     tick(now);
   }
 
-  void handle_locator_answer(const std::string& locator, std::uint64_t round) {
-    bootstrap_.handle_locator_answer(locator, round, last_input_time_);
-    if (arbitration_) arbitration_->handle_locator_answer(locator, last_input_time_);
+  void handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
+    shared_.contacts.handle_locators(std::move(addresses), round);
+  }
+
+  void handle_contact(const contact& latest, std::uint64_t round) {
+    shared_.contacts.handle_contact(latest, round);
+    if (latest.known_as != contact::kind::locator || latest.outcome != reach::answered) return;
+    bootstrap_.handle_locator_answer(latest.peer, round, last_input_time_);
+    if (arbitration_) arbitration_->handle_locator_answer(latest.peer, last_input_time_);
   }
 
   void forget_replica(const replica_info& known, instant now) { shared_.journal.forget_replica(known, now); }
@@ -451,6 +457,7 @@ class replica::state {
       if (shared_.role() == role::master) {
         leader_.emplace(shared_, shipper_);
         leader_->start(now);
+        starter_.depose_predecessors();
       } else {
         if (!follower_) follower_.emplace(shared_);
         follower_->start(now);
@@ -568,9 +575,10 @@ void replica::handle_tail_saved(const result<std::string>& outcome, instant now)
 void replica::handle_discovery_complete(std::uint64_t round, instant now) {
   state_->handle_discovery_complete(round, now);
 }
-void replica::handle_locator_answer(const std::string& locator, std::uint64_t round) {
-  state_->handle_locator_answer(locator, round);
+void replica::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
+  state_->handle_locators(std::move(addresses), round);
 }
+void replica::handle_contact(const contact& outcome, std::uint64_t round) { state_->handle_contact(outcome, round); }
 void replica::forget_replica(const replica_info& known, instant now) { state_->forget_replica(known, now); }
 void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
 void replica::handle_listening(instant now) { state_->handle_listening(now); }

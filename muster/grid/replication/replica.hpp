@@ -13,6 +13,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/journal/durable_meta.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/protocol/contacts.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 #include "muster/grid/replication/ready.hpp"
 #include "muster/grid/replication/state_machine.hpp"
@@ -99,8 +100,11 @@ class replica {
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
-  /// The replica at this one of `options::locators` is this one, or its answer in this `round` has been passed in.
-  void handle_locator_answer(const std::string& locator, std::uint64_t round = 0);
+  /// The search of this `round` has resolved `options::locators` to these addresses.
+  void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
+  /// How that search has ended for one peer. If the peer has answered, it is this replica, or its answer has been
+  /// passed in.
+  void handle_contact(const contact& outcome, std::uint64_t round);
   /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.

@@ -15,6 +15,7 @@
 #include "muster/grid/replication/failover/grid_record.hpp"
 #include "muster/grid/replication/journal/journal.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/protocol/contacts.hpp"
 #include "muster/grid/replication/protocol/message_codec.hpp"
 #include "muster/grid/replication/ready.hpp"
 #include "muster/grid/replication/role_machine.hpp"
@@ -62,6 +63,7 @@ struct shared_state {
   bool has_started_restored{false};            ///< this process has made a restored or copied database a master's
   replication::replica_set replica_set;
   std::vector<std::string> unasked;  ///< see `status::unasked`
+  contact_book contacts{options.locators};
   ready effects;
   step_owner current_step_owner{step_owner::none};
   std::uint64_t last_discovery_round{0};

@@ -405,7 +405,7 @@ class cluster {
       target.replica->handle_message(from, message, now_);
       // In `options::locators`, a replica's name stands for its address.
       if (const auto* answer = std::get_if<description>(&message)) {
-        target.replica->handle_locator_answer(answer->from.name, answer->round);
+        target.replica->handle_contact({.peer = answer->from.name}, answer->round);
       }
     });
   }

@@ -41,10 +41,10 @@ def _base64(text):
 class Server:
     """One process of an arbiter."""
 
-    def __init__(self, directory, name, tls):
+    def __init__(self, directory, name, tls, host="127.0.0.1"):
         self.name = name
-        self.port = free_port()
-        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.port}"
+        self.host, self.port = host, free_port()
+        self.url = f"{'https' if tls else 'http'}://{host}:{self.port}"
         self.command = []
         self.process = None
         self.is_paused = False
@@ -81,8 +81,8 @@ class Server:
 
     def request(self, method, path, body=None, headers=None):
         """Returns the status and the body of the response."""
-        connection = (http.client.HTTPSConnection("127.0.0.1", self.port, timeout=PATIENCE_S, context=self._tls)
-                      if self._tls else http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S))
+        connection = (http.client.HTTPSConnection(self.host, self.port, timeout=PATIENCE_S, context=self._tls)
+                      if self._tls else http.client.HTTPConnection(self.host, self.port, timeout=PATIENCE_S))
         with contextlib.closing(connection):
             connection.request(method, path, None if body is None else json.dumps(body),
                                {"Content-Type": "application/json", **(headers or {})})
@@ -154,7 +154,7 @@ class Etcd(_Arbiter):
 
     USER, PASSWORD = "muster", "open sesame"
 
-    def __init__(self, members=1, tls=False, auth=False):
+    def __init__(self, members=1, tls=False, auth=False, host="127.0.0.1"):
         super().__init__("etcd")
         self._needs_login = False
         options, context = [], None
@@ -171,7 +171,7 @@ class Etcd(_Arbiter):
         if auth:
             self.settings.update({"user": self.USER,
                                   "password-file": write_file(self.path("password"), self.PASSWORD + "\n")})
-        self.members = [Server(self.directory, f"etcd{number}", context) for number in range(members)]
+        self.members = [Server(self.directory, f"etcd{number}", context, host) for number in range(members)]
         peers = {member.name: f"http://127.0.0.1:{free_port()}" for member in self.members}
         for member in self.members:
             member.command = [

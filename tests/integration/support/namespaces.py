@@ -48,12 +48,20 @@ class Namespaces:
         self._write_names()
         subprocess.run(["mount", "--bind", self._hosts_file.name, "/etc/hosts"], timeout=60, check=True)
 
-    def add(self, node, has_bridges=True):
-        """Creates a namespace and an address for a node that has not started yet. Returns the node's endpoint."""
+    def add(self, node, has_bridges=True, bridges_first=False):
+        """Creates a namespace and an address for a node that has not started yet. Returns the node's endpoint.
+
+        With `bridges_first`, the real address is the last that the host lists.
+        """
         number = len(self._nodes) + 1
         namespace, interface = f"{self._name}-{number}", f"{self._name}p{number}"
         self._nodes[node.name] = (namespace, interface)
         _ip("netns", "add", namespace)
+        if has_bridges:
+            _configure(namespace, f"link add docker0 index {2 if bridges_first else 1000} type bridge",
+                       "address add 172.17.0.1/16 dev docker0",
+                       *(f"address add 172.{second}.{number}.1/24 dev docker0" for second in (18, 19, 20)),
+                       "link set docker0 up")
         _ip("link", "add", interface, "type", "veth", "peer", "name", "eth0", "netns", namespace)
         _ip("link", "set", interface, "master", self._name, "up")
         node.host = f"{self._subnet}.{number}"
@@ -62,11 +70,14 @@ class Namespaces:
         _configure(namespace, f"address add {node.host}/24 dev eth0", "link set eth0 up", "link set lo up",
                    f"neighbour add {gateway} dev eth0 lladdr {UNUSED_HARDWARE_ADDRESS} nud permanent",
                    f"route add 172.16.0.0/12 via {gateway}")
-        if has_bridges:
-            _configure(namespace, "link add docker0 type bridge", "address add 172.17.0.1/16 dev docker0",
-                       *(f"address add 172.{second}.{number}.1/24 dev docker0" for second in (18, 19, 20)),
-                       "link set docker0 up")
         return node.endpoint
+
+    def add_own_address(self):
+        """Returns a new address at which the hosts reach the test's own namespace."""
+        address = f"{self._subnet}.254"
+        _ip("link", "set", self._name, "address", "02:00:00:00:00:fe")  # otherwise it changes with each new host
+        _ip("address", "add", f"{address}/24", "dev", self._name)
+        return address
 
     def add_ipv6_address(self, node):
         """Returns a new address at which the other hosts with such an address reach this one."""

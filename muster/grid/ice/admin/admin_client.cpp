@@ -11,6 +11,7 @@
 #include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/grid/ice/locate/locator_failure.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/ice/trust/login_guard.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -71,36 +72,67 @@ Ice::Context update_context(const char* style, const admin_client::waiting& wait
   return context;
 }
 
-/// Finds the `Registry` object of a replica and pings it. Throws if the ping fails. Returns null if the locator does
-/// not know the replica. An empty name means the master.
-std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& locator, const std::string& replica) {
-  const std::string name = replica.empty() ? "Registry" : "Registry-" + replica;
-  try {
-    const auto proxy = locator.findObjectById({name, locator.ice_getIdentity().category});
-    if (!proxy) return nullptr;
-    proxy->ice_invocationTimeout(login_timeout_ms)->ice_ping();
-    return Ice::uncheckedCast<IceGrid::RegistryPrx>(proxy);
-  } catch (const Ice::ObjectNotFoundException&) {
-    return nullptr;
-  }
-}
+/// Finds the `Registry` object at which a client logs in. Its functions throw Ice's exceptions.
+class registry_finder {
+ public:
+  explicit registry_finder(admin_client::location where) noexcept : where_{where} {}
 
-/// An empty `replica` means any.
-std::shared_ptr<IceGrid::RegistryPrx> find_master_or(IceGrid::LocatorPrx& locator, const std::string& replica) {
-  try {
-    if (auto master = find_registry_object(locator, /*replica=*/"")) return master;
-  } catch (const Ice::LocalException&) {
-    // The master or the locator is unreachable. If it is the locator, `getLocalRegistry` below throws too.
+  void connect(const std::shared_ptr<Ice::LocatorPrx>& configured) {
+    locator_ = Ice::uncheckedCast<IceGrid::LocatorPrx>(reach({configured, login_timeout}));
   }
-  return replica.empty() ? locator.getLocalRegistry() : find_registry_object(locator, replica);
-}
+  [[nodiscard]] const IceGrid::LocatorPrx& locator() const { return *locator_; }
 
-bool still_answers(const IceGrid::LocatorPrx& locator) {
-  const auto connection = locator.ice_getCachedConnection();
-  return connection && request_value([&] {
-           return locator.ice_fixed(connection)->ice_invocationTimeout(logout_timeout_ms)->ice_id();
-         });
-}
+  /// Returns null if the locator does not know the replica. An empty name means the master.
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> find(const std::string& replica, bool fails_fast = false) const {
+    const std::string name = replica.empty() ? "Registry" : "Registry-" + replica;
+    try {
+      return reach_registry(locator_->findObjectById({name, locator_->ice_getIdentity().category}), fails_fast);
+    } catch (const Ice::ObjectNotFoundException&) {
+      return nullptr;
+    }
+  }
+
+  /// An empty `replica` means any.
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> find_master_or(const std::string& replica) const {
+    try {
+      if (auto master = find(/*replica=*/"", /*fails_fast=*/true)) return master;
+    } catch (const Ice::LocalException&) {
+      // The master or the locator is unreachable. If it is the locator, `getLocalRegistry` below throws too.
+    }
+    return replica.empty() ? reach_registry(locator_->getLocalRegistry(), /*fails_fast=*/false) : find(replica);
+  }
+
+  [[nodiscard]] bool locator_still_answers() const {
+    const auto connection = locator_ ? locator_->ice_getCachedConnection() : nullptr;
+    return connection && request_value([&] {
+             return locator_->ice_fixed(connection)->ice_invocationTimeout(logout_timeout_ms)->ice_id();
+           });
+  }
+
+ private:
+  static constexpr std::chrono::milliseconds login_timeout{login_timeout_ms};
+
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> reach(const peer_request& request) const {
+    // Ice recognises an object of this process by its published endpoints, which must therefore stay as they are.
+    return where_ == admin_client::location::collocated ? request.proxy->ice_invocationTimeout(login_timeout_ms)
+                                                        : connect_or_throw(request);
+  }
+
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> reach_registry(const std::shared_ptr<Ice::ObjectPrx>& published,
+                                                               bool fails_fast) const {
+    if (!published) return nullptr;
+    // A password should not travel in the clear if the registry has a secure endpoint.
+    auto registry = reach({.proxy = published->ice_preferSecure(true),
+                           .timeout = login_timeout,
+                           .question = ask_for_client_endpoints,
+                           .fails_fast = fails_fast});
+    registry->ice_ping();
+    return registry;
+  }
+
+  const admin_client::location where_;
+  std::shared_ptr<IceGrid::LocatorPrx> locator_;
+};
 
 bool logs_in_by_certificate(Ice::Properties& properties) {
   return properties.getPropertyAsInt("IceGridAdmin.AuthenticateUsingSSL") > 0;
@@ -126,30 +158,31 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const std::shared
 
 }  // namespace
 
-result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose) {
+result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
+                                          location where) {
   const std::string replica = communicator->getProperties()->getProperty("IceGridAdmin.Replica");
   const bool accepts_any_replica = replica.empty() && session_purpose == purpose::for_reading;
   const std::string default_peer = accepts_any_replica ? "the registry" : "the master";
   const std::string peer = replica.empty() ? default_peer : fmt::format("the replica '{}'", replica);
-  const auto default_locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator->getDefaultLocator());
-  if (!default_locator) {
+  const auto locator = communicator->getDefaultLocator();
+  if (!locator) {
     return fail(errc::invalid_argument, "Ice.Default.Locator is not set; set it as for any client of the registry");
   }
-  const auto locator = default_locator->ice_invocationTimeout(login_timeout_ms);
+  registry_finder finder{where};
   const auto fail_as_missing = [&](std::string_view reason) {
     return fail(errc::unavailable, "{} cannot be reached: {}; {}", peer, reason,
                 replica.empty() ? "start the master, or replace it with `muster replicas promote NAME`"
                                 : "`muster replicas list` shows the replicas");
   };
   try {
+    finder.connect(locator);
     const auto registry = accepts_any_replica || session_purpose == purpose::for_promoting
-                              ? find_master_or(*locator, replica)
-                              : find_registry_object(*locator, replica == "Master" ? "" : replica);
+                              ? finder.find_master_or(replica)
+                              : finder.find(replica == "Master" ? "" : replica);
     if (!registry) return fail_as_missing("the locator does not know it");
     login_guard guard{*communicator};
-    guard.note_locator(*locator);
-    // A password should not travel in the clear if the registry has a secure endpoint.
-    const auto checked = guard.check(registry->ice_preferSecure(true)->ice_invocationTimeout(admin_request_timeout_ms));
+    guard.note_locator(finder.locator());
+    const auto checked = guard.check(registry->ice_invocationTimeout(admin_request_timeout_ms));
     if (!checked) return fail(checked.error());
     admin_client client{create_admin_session(*checked, *communicator->getProperties())};
     client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);
@@ -165,7 +198,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
                 uses_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
   } catch (const Ice::Exception&) {
     const auto cause = explain_unreachable(std::current_exception());
-    if (cause.code == errc::unavailable && still_answers(*locator)) {
+    if (cause.code == errc::unavailable && finder.locator_still_answers()) {
       return fail_as_missing("the locator answers, but not the address that it publishes for that replica");
     }
     return fail(cause.code, "{} cannot be reached at the locator '{}': {}", peer,

@@ -26,6 +26,8 @@ class admin_client {
     for_reading,    ///< prefers the master, and otherwise uses the replica behind the default locator
     for_promoting,  ///< prefers the master, and otherwise uses the replica whose name is `IceGridAdmin.Replica`
   };
+  /// Whether a replica runs in the client's own communicator.
+  enum class location { remote, collocated };
   /// Whether a change restarts servers. With Muster's registry, a change fails unless each connected node confirms that
   /// the application's servers match the descriptor.
   enum class restarts {
@@ -42,7 +44,8 @@ class admin_client {
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
-  [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose);
+  [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
+                                                   location where = location::remote);
 
   admin_client(admin_client&&) noexcept = default;
   admin_client& operator=(admin_client&&) = delete;

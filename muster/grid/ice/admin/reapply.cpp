@@ -10,6 +10,7 @@
 #include "muster/base/overloaded.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
 #include "muster/grid/ice/locate/locator_failure.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -18,7 +19,7 @@ namespace muster::ice {
 namespace {
 
 // How long the master may take to answer one request.
-constexpr int request_timeout_ms = 30'000;
+constexpr duration reapply_timeout = std::chrono::seconds{30};
 
 class change_applier {
  public:
@@ -45,9 +46,9 @@ class change_applier {
               [&](const catalog::update_object& entry) { admin_->updateObject(proxy_of(entry.proxy)); },
               [&](const catalog::remove_object& entry) { admin_->removeObject(entry.id); },
               [&](const catalog::set_adapter& entry) {
-                registry_->setReplicatedAdapterDirectProxy(entry.id, entry.replica_group, proxy_of(entry.proxy));
+                registry()->setReplicatedAdapterDirectProxy(entry.id, entry.replica_group, proxy_of(entry.proxy));
               },
-              [&](const catalog::unset_adapter& entry) { registry_->setAdapterDirectProxy(entry.id, nullptr); },
+              [&](const catalog::unset_adapter& entry) { registry()->setAdapterDirectProxy(entry.id, nullptr); },
               [&](const catalog::remove_adapter& entry) { admin_->removeAdapter(entry.id); },
               [&](const catalog::add_application& entry) { admin_->addApplication(*entry.descriptor); },
               [&](const catalog::sync_application& entry) { admin_->syncApplication(*entry.descriptor); },
@@ -69,6 +70,10 @@ class change_applier {
   }
 
  private:
+  [[nodiscard]] std::shared_ptr<Ice::LocatorRegistryPrx> registry() const {
+    return Ice::uncheckedCast<Ice::LocatorRegistryPrx>(connect_or_throw({registry_, reapply_timeout}));
+  }
+
   [[nodiscard]] std::string replaced_proxy(const catalog::change& change) const {
     return std::visit(
         overloaded{
@@ -128,9 +133,9 @@ result<std::size_t> reapply(std::span<const catalog::change> changes, const conf
   const auto client = admin_client::log_in(communicator, admin_client::purpose::for_writing);
   if (!client) return fail(client.error());
   try {
-    const auto locator = communicator->getDefaultLocator()->ice_invocationTimeout(request_timeout_ms);
-    const change_applier applier{communicator, client->proxy(),
-                                 locator->getRegistry()->ice_invocationTimeout(request_timeout_ms)};
+    const auto locator =
+        Ice::uncheckedCast<Ice::LocatorPrx>(connect_or_throw({communicator->getDefaultLocator(), reapply_timeout}));
+    const change_applier applier{communicator, client->proxy(), locator->getRegistry()};
     std::size_t applied_count = 0;
     for (std::size_t index = 0; index < changes.size(); ++index) {
       const auto outcome = applier.apply(changes[index]);

@@ -119,6 +119,11 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
   setter.set_default("Ice.Warn.Dispatch", "0");
 
   setter.set_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
+  if (locator.uses_discovery_plugin) {
+    // The plug-in connects without `peer_connector`. A host's real address usually precedes those of its bridges.
+    setter.set_default("Ice.Default.EndpointSelection", "Ordered");
+    setter.set_default("Ice.Override.ConnectTimeout", "4000");
+  }
   if (locator.uses_discovery_plugin && !locator.discovery_instance.empty()) {
     // Without an instance name the plug-in uses the first grid that answers.
     setter.set_default("IceLocatorDiscovery.InstanceName", locator.discovery_instance);

@@ -1,23 +1,24 @@
 #include "muster/grid/ice/locate/ping.hpp"
 
-#include <algorithm>
-#include <chrono>
 #include <memory>
 
 #include <Ice/Ice.h>
 #include <IceGrid/Registry.h>
 
 #include "muster/grid/ice/locate/locator_failure.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 
 namespace muster::ice {
 
 namespace {
 
-ping_answer ping_endpoint(const std::shared_ptr<IceGrid::LocatorPrx>& locator, const std::function<instant()>& now) {
+ping_answer ping_endpoint(const std::shared_ptr<Ice::ObjectPrx>& proxy, duration timeout,
+                          const std::function<instant()>& now) {
   ping_answer answer;
-  answer.endpoint = locator->ice_getEndpoints().front()->toString();
+  answer.endpoint = proxy->ice_getEndpoints().front()->toString();
   try {
+    const auto locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(connect_or_throw({proxy, timeout}));
     const auto registry = locator->getLocalRegistry();
     if (!registry) {
       answer.failure = "the locator answers, but its registry does not serve clients yet";
@@ -44,25 +45,23 @@ result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, dur
   const Ice::CommunicatorHolder holder{*communicator};
 
   Ice::EndpointSeq endpoints;
-  std::shared_ptr<IceGrid::LocatorPrx> locator;
+  std::shared_ptr<Ice::ObjectPrx> locator;
   try {
-    const auto proxy = (*communicator)->stringToProxy(proxy_text);
-    if (proxy) endpoints = proxy->ice_getEndpoints();
+    locator = (*communicator)->stringToProxy(proxy_text);
+    if (locator) endpoints = locator->ice_getEndpoints();
     if (endpoints.empty()) {
       return fail(errc::invalid_argument,
                   "'{}' names no endpoint; a locator's proxy looks like MusterGrid/Locator:tcp -h host -p 4061",
                   proxy_text);
     }
-    const auto timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
-    locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(
-        proxy->ice_invocationTimeout(static_cast<int>(std::max<std::int64_t>(timeout_ms, 1))));
   } catch (const Ice::Exception&) {
     return fail(explain_bad_locator(std::string{proxy_text}));
   }
 
   std::vector<ping_answer> answers;
   answers.reserve(endpoints.size());
-  for (const auto& endpoint : endpoints) answers.push_back(ping_endpoint(locator->ice_endpoints({endpoint}), now));
+  for (const auto& endpoint : endpoints)
+    answers.push_back(ping_endpoint(locator->ice_endpoints({endpoint}), timeout, now));
   return answers;
 }
 

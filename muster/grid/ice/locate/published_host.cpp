@@ -9,16 +9,10 @@
 
 #include "muster/base/ascii.hpp"
 #include "muster/config/endpoint_text.hpp"
+#include "muster/grid/ice/peers/peer_address.hpp"
 
 namespace muster::ice {
 namespace {
-
-/// Null for Bluetooth.
-std::shared_ptr<Ice::IPEndpointInfo> ip_layer_of(const Ice::EndpointPtr& endpoint) {
-  auto layer = endpoint->getInfo();
-  while (layer->underlying) layer = layer->underlying;
-  return std::dynamic_pointer_cast<Ice::IPEndpointInfo>(layer);
-}
 
 bool is_loopback_endpoint(const Ice::EndpointPtr& endpoint) {
   const auto ip = ip_layer_of(endpoint);
@@ -28,10 +22,7 @@ bool is_loopback_endpoint(const Ice::EndpointPtr& endpoint) {
 /// Adds a copy of the endpoint with another host, unless `to` has it already.
 void add_with_host(Ice::ObjectAdapter& adapter, const Ice::EndpointPtr& endpoint, const std::string& host,
                    Ice::EndpointSeq& to) {
-  // The last of two options wins.
-  const auto option = ip_layer_of(endpoint) ? fmt::format(R"( -h "{}")", host) : "";
-  const auto proxy = adapter.getCommunicator()->stringToProxy("any:" + endpoint->toString() + option);
-  const auto copy = proxy->ice_getEndpoints().front();
+  const auto copy = with_host(*adapter.getCommunicator(), endpoint, host);
   if (std::ranges::none_of(to, [&](const auto& other) { return *other == *copy; })) to.push_back(copy);
 }
 

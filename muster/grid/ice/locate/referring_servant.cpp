@@ -5,6 +5,7 @@
 
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {
@@ -15,7 +16,7 @@ constexpr auto referred_mark = "Muster.Referred";  ///< another replica has pass
 constexpr auto own_copy_mark = "Muster.OwnCopy";   ///< this replica asks itself
 
 /// A server may take longer to start. The client's retry then finds it.
-constexpr int referral_timeout_ms = 5000;
+constexpr duration referral_timeout = std::chrono::seconds{5};
 /// An encapsulation with a null proxy or an empty sequence has no more.
 constexpr std::size_t empty_reply_bytes_max = 8;
 
@@ -32,11 +33,10 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
   void ask_other(const Ice::ObjectPrx& replica) {
     auto target = replica.ice_identity({current_.id.name == "Query" ? "Query" : "Locator", current_.id.category})
                       ->ice_connectionId("muster-referral")
-                      ->ice_preferSecure(true)
-                      ->ice_invocationTimeout(referral_timeout_ms);
-    const auto self = shared_from_this();
-    invoke([&] { return target; }, referred_mark, [self](bool is_ok, byte_range body) { self->answer(is_ok, body); },
-           [self](const std::exception_ptr&) { self->ask_own_copy(); });
+                      ->ice_preferSecure(true);
+    peer_connector::of(target->ice_getCommunicator())
+        ->connect({target, referral_timeout, ask_for_client_endpoints},
+                  std::bind_front(&referred_lookup::handle_connected, shared_from_this()));
   }
 
   void ask_own_copy() {
@@ -51,6 +51,14 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
 
  private:
   using byte_range = std::pair<const Ice::Byte*, const Ice::Byte*>;
+
+  void handle_connected(const peer_outcome& other) {
+    if (!other) return ask_own_copy();
+    const auto self = shared_from_this();
+    invoke([&] { return other->proxy; }, referred_mark,
+           [self](bool is_ok, byte_range body) { self->answer(is_ok, body); },
+           [self](const std::exception_ptr&) { self->ask_own_copy(); });
+  }
 
   void invoke(const std::function<std::shared_ptr<Ice::ObjectPrx>()>& target, const char* mark,
               const std::function<void(bool, byte_range)>& on_answer,

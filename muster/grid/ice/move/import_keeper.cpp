@@ -9,6 +9,7 @@
 #include <utility>
 #include "muster/grid/ice/admin/data_transfer.hpp"
 #include "muster/grid/ice/move/obstacles.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -189,7 +190,9 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
 }
 
 result<void> import_keeper::check_stock_master() const {
-  const auto registry = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator_->getDefaultLocator())->getLocalRegistry();
+  constexpr std::chrono::seconds timeout{10};
+  const auto locator = connect_or_throw({communicator_->getDefaultLocator(), timeout});
+  const auto registry = Ice::uncheckedCast<IceGrid::LocatorPrx>(locator)->getLocalRegistry();
   if (registry && registry->ice_getIdentity().name != "Registry") {
     return fail(errc::conflict,
                 "Muster.Registry.IceGrid.Locator leads to a stock slave; give it only the master's new port");

@@ -61,12 +61,19 @@ void check_trust(const config::property_map& properties, std::vector<std::string
   }
 }
 
+/// IceGrid serves an admin object only on the session's connection.
+std::shared_ptr<Ice::PropertiesAdminPrx> properties_facet_of(const std::shared_ptr<Ice::ObjectPrx>& admin,
+                                                             const admin_client& client) {
+  if (!admin) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
+  return Ice::uncheckedCast<Ice::PropertiesAdminPrx>(admin->ice_fixed(client.proxy()->ice_getConnection()),
+                                                     "Properties");
+}
+
 }  // namespace
 
 result<config::property_map> read_stock_properties(const admin_client& client, const std::string& replica) {
   try {
-    const auto facet =
-        Ice::uncheckedCast<Ice::PropertiesAdminPrx>(client.proxy()->getRegistryAdmin(replica), "Properties");
+    const auto facet = properties_facet_of(client.proxy()->getRegistryAdmin(replica), client);
     const auto all = facet->getPropertiesForPrefix("Ice");
     return config::property_map{all.begin(), all.end()};
   } catch (const Ice::Exception&) {
@@ -98,7 +105,7 @@ std::vector<std::string> lines_to_retire(const config::property_map& properties)
 
 bool disables_on_failure(const admin_client& client, const std::string& node) {
   try {
-    const auto facet = Ice::uncheckedCast<Ice::PropertiesAdminPrx>(client.proxy()->getNodeAdmin(node), "Properties");
+    const auto facet = properties_facet_of(client.proxy()->getNodeAdmin(node), client);
     return config::parse_integer(facet->getProperty("IceGrid.Node.DisableOnFailure")).value_or(0) != 0;
   } catch (const Ice::Exception&) {
     return false;

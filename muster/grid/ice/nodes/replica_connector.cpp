@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -11,6 +12,8 @@ namespace muster::ice {
 namespace {
 
 constexpr int link_timeout_ms = 10'000;
+/// It is shorter than the node's timeout for a handshake, so that the log has the cause for each address.
+constexpr duration link_connect_timeout = std::chrono::milliseconds{4500};
 
 }  // namespace
 
@@ -42,14 +45,13 @@ void replica_connector::open(const grid_node::new_link& request) {
   const auto replica = internal_proxy->ice_identity(links_.identity())
                            ->ice_collocationOptimized(false)
                            ->ice_preferSecure(true)
-                           ->ice_connectionId(fmt::format("muster-node-{}", link))
+                           ->ice_connectionId(fmt::format("muster-node-{} ", link))
                            ->ice_timeout(link_timeout_ms);
-  const auto on_failure = [this, link](const std::exception_ptr& failure) { handlers_.closed(link, to_text(failure)); };
-  try {
-    replica->ice_getConnectionAsync(std::bind_front(&replica_connector::handle_connected, this, link), on_failure);
-  } catch (const Ice::LocalException&) {
-    on_failure(std::current_exception());  // Ice throws if the connection fails immediately.
-  }
+  const peer_request session{
+      .proxy = replica, .timeout = link_connect_timeout, .question = ask_for_internal_endpoints, .is_exclusive = true};
+  peer_connector::of(communicator_)->connect(session, [this, link](const peer_outcome& outcome) {
+    outcome ? handle_connected(link, outcome->connection) : handlers_.closed(link, outcome.error().text());
+  });
 }
 
 void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {

@@ -1,6 +1,8 @@
 #include "muster/grid/ice/nodes/replica_search.hpp"
 
 #include <algorithm>
+#include <span>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -11,8 +13,9 @@
 namespace muster::ice {
 namespace {
 
-constexpr int search_timeout_ms = 3000;
-constexpr std::size_t locators_max = 256;
+constexpr std::chrono::duration<int, std::milli> search_timeout{3000};
+constexpr std::size_t locators_max = 1024;
+constexpr std::size_t addresses_of_locator_max = 64;
 
 /// IceSSL passes on only OpenSSL's text. A signature fails if two authorities have the same name.
 bool is_about_authority(std::string_view reason) {
@@ -24,12 +27,15 @@ bool is_about_authority(std::string_view reason) {
 
 replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name,
                                event_log& log, found_handler on_found)
-    : instance_name_{std::move(instance_name)}, log_{log}, on_found_{std::move(on_found)} {
+    : connector_{peer_connector::of(locator->ice_getCommunicator())},
+      instance_name_{std::move(instance_name)},
+      log_{log},
+      on_found_{std::move(on_found)} {
   const auto endpoints = locator->ice_getEndpoints();
   if (endpoints.empty()) {
     // The discovery plug-in's locator is an object in this process, and has no endpoints.
-    locators_.emplace("IceLocatorDiscovery",
-                      known_locator{locator->ice_invocationTimeout(search_timeout_ms), grid_node::found_by::discovery});
+    const peer_address plugin{"IceLocatorDiscovery"};
+    locators_.emplace(plugin.listed, known_locator{locator, grid_node::found_by::discovery, plugin});
     return;
   }
   requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, is_secure);
@@ -37,128 +43,175 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
 }
 
 void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
-  const auto with_timeouts = Ice::uncheckedCast<Ice::LocatorPrx>(locator)
-                                 ->ice_connectionId("muster-search")
-                                 ->ice_timeout(search_timeout_ms)
-                                 ->ice_invocationTimeout(search_timeout_ms);
+  const auto with_timeout = locator->ice_connectionId("muster-search")->ice_timeout(search_timeout.count());
   const std::lock_guard lock{mutex_};
-  for (const auto& endpoint : with_timeouts->ice_getEndpoints()) {
+  for (const auto& endpoint : with_timeout->ice_getEndpoints()) {
     if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
     if (locators_.size() < locators_max) {
-      locators_.emplace(endpoint->toString(), known_locator{with_timeouts->ice_endpoints({endpoint}), origin});
+      locators_.emplace(endpoint->toString(),
+                        known_locator{with_timeout->ice_endpoints({endpoint}), origin, address_of(endpoint)});
     }
   }
+}
+
+void replica_search::add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator) {
+  const peer_address own{"the replica in this process"};
+  const std::lock_guard lock{mutex_};
+  locators_.emplace(own.listed, known_locator{locator, grid_node::found_by::configuration, own});
 }
 
 void replica_search::ask(const std::set<std::string>& connected_replicas) {
-  std::vector<std::pair<std::string, known_locator>> idle;
-  {
-    const std::lock_guard lock{mutex_};
-    for (auto& [endpoint, entry] : locators_) {
-      entry.is_new = false;
-      if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry);
-    }
-  }
-  for (const auto& [endpoint, entry] : idle) ask(endpoint, entry, connected_replicas);
+  const std::lock_guard lock{mutex_};
+  connected_replicas_ = connected_replicas;
+  for (auto& [endpoint, entry] : locators_) resolve(endpoint, entry);
 }
 
-void replica_search::ask_new_locators() {
-  std::vector<std::pair<std::string, known_locator>> added;
+void replica_search::resolve(const std::string& endpoint, known_locator& entry) {
+  if (!entry.listed.endpoint) return ask_at(endpoint, entry, {entry.listed});
+  if (std::exchange(entry.is_resolving, true)) return;
+  connector_->resolve(entry.listed.endpoint, search_timeout, [this, endpoint](const std::vector<peer_address>& found) {
+    const std::lock_guard lock{mutex_};
+    if (const auto known = locators_.find(endpoint); known != locators_.end()) ask_at(endpoint, known->second, found);
+  });
+}
+
+void replica_search::ask_at(const std::string& endpoint, known_locator& entry, const std::vector<peer_address>& found) {
+  entry.is_resolving = false;
+  auto earlier = std::exchange(entry.addresses, {});
+  for (const auto& address : std::span{found}.first(std::min(found.size(), addresses_of_locator_max))) {
+    auto& known = entry.addresses[address.text()] = std::move(earlier[address.text()]);
+    const bool keeps_name = address.name.empty() || connector_->must_check_name_of(address);
+    known.locator = Ice::uncheckedCast<Ice::LocatorPrx>(keeps_name ? entry.locator
+                                                                   : entry.locator->ice_endpoints({address.endpoint}));
+    known.is_exact = !keeps_name || found.size() == 1;
+    if (std::exchange(known.has_pending_request, true)) continue;
+    connector_->ask(address, {entry.locator, search_timeout, ask_for_replica_of(instance_name_)},
+                    [this, endpoint, origin = entry.origin](const attempt_outcome& outcome) {
+                      outcome ? handle_answer(endpoint, origin, *outcome) : handle_failure(endpoint, outcome.error());
+                    });
+  }
+}
+
+void replica_search::handle_answer(const std::string& endpoint, grid_node::found_by origin, const peer_contact& peer) {
+  auto encoded = to_encoded(peer.answer);
+  const auto replica = catalog::endpoints_text(encoded.view());
+  std::unique_lock lock{mutex_};
+  if (auto* known = finish_request(endpoint, peer.address); known != nullptr && peer.answer) {
+    known->replica = known->last_replica = replica;
+    known->replica_hosts = hosts_of(*peer.answer);
+    known->logged_failure.clear();
+  }
+  const bool is_believed = origin == grid_node::found_by::configuration || connected_replicas_.contains(replica);
+  lock.unlock();
+  on_found_(std::move(encoded), origin);
+  if (is_believed) ask_for_locators(peer.proxy);
+}
+
+void replica_search::handle_failure(const std::string& endpoint, const failed_attempt& attempt) {
+  auto failure = describe_failure(attempt);
   {
     const std::lock_guard lock{mutex_};
-    for (auto& [endpoint, entry] : locators_) {
-      if (!std::exchange(entry.is_new, false)) continue;
-      entry.has_pending_request = true;
-      added.emplace_back(endpoint, entry);
+    auto* known = finish_request(endpoint, attempt.address);
+    if (known == nullptr) return;
+    if (locators_.at(endpoint).origin == grid_node::found_by::hearsay && is_alias(attempt.address)) failure.clear();
+    if (std::exchange(known->logged_failure, failure) == failure || failure.empty()) return;
+  }
+  log_.write(
+      event{severity::warning, "locator_failed"}.with("endpoint", attempt.address.text()).with("message", failure));
+}
+
+replica_search::known_address* replica_search::finish_request(const std::string& endpoint,
+                                                              const peer_address& address) {
+  const auto entry = locators_.find(endpoint);
+  if (entry == locators_.end() || !entry->second.addresses.contains(address.text())) return nullptr;
+  auto& known = entry->second.addresses.at(address.text());
+  known.has_pending_request = false;
+  known.replica.clear();
+  known.replica_hosts.clear();
+  return &known;
+}
+
+bool replica_search::is_alias(const peer_address& address) const {
+  for (const auto& [endpoint, entry] : locators_) {
+    for (const auto& [text, known] : entry.addresses) {
+      if (entry.listed.port == address.port && known.replica_hosts.contains(address.host)) return true;
     }
   }
+  return false;
+}
+
+void replica_search::ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator) {
+  const auto on_answer = [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
+    if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::hearsay);
+    const std::lock_guard lock{mutex_};
+    for (auto& [endpoint, entry] : locators_) {
+      if (asks_all_ && entry.addresses.empty()) resolve(endpoint, entry);
+    }
+  };
+  // The next request for `MusterReplica` reports failures.
   try {
-    for (const auto& [endpoint, entry] : added) ask(endpoint, entry, /*connected_replicas=*/{});
-  } catch (const Ice::CommunicatorDestroyedException&) {
-    // The node is ending.
+    Ice::uncheckedCast<Ice::LocatorPrx>(locator)->findObjectByIdAsync({"Locator", instance_name_}, on_answer,
+                                                                      [](const std::exception_ptr&) {});
+  } catch (const Ice::Exception&) {
+    // The node is ending, or the connection has.
   }
 }
 
 std::shared_ptr<Ice::LocatorPrx> replica_search::locator_of(const std::string& replica) {
   const std::lock_guard lock{mutex_};
-  std::shared_ptr<Ice::LocatorPrx> found;
+  std::shared_ptr<Ice::LocatorPrx> best;
+  std::tuple<bool, bool, bool> best_rank;
   for (const auto& [endpoint, entry] : locators_) {
     // Any replica may answer the discovery plug-in.
     if (entry.origin == grid_node::found_by::discovery) continue;
-    if (entry.replica == replica) return entry.locator;
-    if (entry.last_replica == replica) found = entry.locator;
+    for (const auto& [text, known] : entry.addresses) {
+      const std::tuple rank{known.replica == replica, known.is_exact, /*is_collocated=*/!entry.listed.endpoint};
+      if (known.last_replica != replica || (best && rank <= best_rank)) continue;
+      best = known.locator;
+      best_rank = rank;
+    }
   }
-  return found;
+  return best;
 }
 
 void replica_search::forget(const std::set<std::string>& strangers) {
+  const auto is_stranger = [&](const auto& address) { return strangers.contains(address.second.replica); };
   const std::lock_guard lock{mutex_};
   std::erase_if(locators_, [&](const auto& item) {
-    return item.second.origin == grid_node::found_by::hearsay && strangers.contains(item.second.replica);
+    return item.second.origin == grid_node::found_by::hearsay &&
+           std::ranges::any_of(item.second.addresses, is_stranger);
   });
 }
 
-void replica_search::ask(const std::string& endpoint, const known_locator& entry,
-                         const std::set<std::string>& connected_replicas) {
-  const auto connection = entry.locator->ice_getCachedConnection();
-  entry.locator->findObjectByIdAsync(
-      {"MusterReplica", instance_name_},
-      [this, endpoint, entry, connected_replicas](const std::shared_ptr<Ice::ObjectPrx>& internal_proxy) {
-        auto encoded = to_encoded(internal_proxy);
-        const auto replica = catalog::endpoints_text(encoded.view());
-        finish_request(endpoint, replica, /*failure=*/{});
-        on_found_(std::move(encoded), entry.origin);
-        if (entry.origin == grid_node::found_by::configuration || connected_replicas.contains(replica)) {
-          ask_for_locators(*entry.locator);
-        }
-      },
-      [this, endpoint, connection](const std::exception_ptr& failure) {
-        // The network may have silently dropped the connection. Close it, so that the next request opens a new one.
-        if (connection) connection->close(Ice::ConnectionClose::Forcefully);
-        finish_request(endpoint, /*replica=*/{}, describe_failure(failure));
-      });
-}
-
-void replica_search::ask_for_locators(Ice::LocatorPrx& locator) {
-  try {
-    locator.findObjectByIdAsync(
-        {"Locator", instance_name_},
-        [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
-          if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::hearsay);
-          if (asks_all_) ask_new_locators();
-        },
-        [](const std::exception_ptr&) {});  // The next request for `MusterReplica` reports failures.
-  } catch (const Ice::CommunicatorDestroyedException&) {
-    // The node is ending.
+void replica_search::forget_all_but(const std::vector<node_protocol::member>& members) {
+  std::set<std::pair<std::string, int>> kept;
+  for (const auto& member : members) {
+    if (member.client.is_null()) return;  // any locator could be that replica's
+    for (const auto& endpoint : ip_endpoints_of(member.client.view())) kept.emplace(endpoint.host, endpoint.port);
   }
-}
-
-void replica_search::finish_request(const std::string& endpoint, const std::string& replica,
-                                    const std::string& failure) {
-  {
-    const std::lock_guard lock{mutex_};
-    const auto found = locators_.find(endpoint);
-    if (found == locators_.end()) return;
-    auto& entry = found->second;
-    entry.has_pending_request = false;
-    entry.replica = replica;
-    if (!replica.empty()) entry.last_replica = replica;
-    if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
-  }
-  log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));
+  const auto is_in_use = [this](const auto& address) { return connected_replicas_.contains(address.second.replica); };
+  const std::lock_guard lock{mutex_};
+  std::erase_if(locators_, [&](const auto& item) {
+    const known_locator& entry = item.second;
+    return entry.origin == grid_node::found_by::hearsay && !kept.contains({entry.listed.host, entry.listed.port}) &&
+           std::ranges::none_of(entry.addresses, is_in_use);
+  });
 }
 
 std::map<std::string, std::string> replica_search::failures() {
   std::map<std::string, std::string> out;
   const std::lock_guard lock{mutex_};
   for (const auto& [endpoint, entry] : locators_) {
-    if (!entry.logged_failure.empty()) out.emplace(endpoint, entry.logged_failure);
+    for (const auto& [text, known] : entry.addresses) {
+      if (!known.logged_failure.empty()) out.emplace(text, known.logged_failure);
+    }
   }
   return out;
 }
 
 /// Returns an empty string if the failure is not worth a line in the log.
-std::string replica_search::describe_failure(const std::exception_ptr& failure) const {
+std::string replica_search::describe_failure(const failed_attempt& attempt) const {
+  const auto& failure = attempt.cause;
   try {
     std::rethrow_exception(failure);
   } catch (const Ice::CommunicatorDestroyedException&) {
@@ -179,9 +232,7 @@ std::string replica_search::describe_failure(const std::exception_ptr& failure) 
         "the replica has stopped, or it refuses this machine's certificate, which may be from another authority ({})",
         to_text(failure));
   } catch (...) {
-    // The local port differs with each attempt, so the same failure would be logged each time.
-    const auto text = to_text(failure);
-    return text.substr(0, text.find(": local address"));
+    return attempt.reason();
   }
 }
 

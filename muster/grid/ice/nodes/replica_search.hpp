@@ -6,15 +6,17 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <Ice/Ice.h>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
 #include "muster/grid/node/ready.hpp"
 
 namespace muster::ice {
 
-/// Finds the replicas' internal endpoints, to which a grid node connects. The search asks each endpoint of the default
+/// Finds the replicas' internal endpoints, to which a grid node connects. The search asks each address of the default
 /// locator separately, so a stopped replica does not hide the others. It also remembers the locators of all replicas
 /// that it hears of. So it can find a replica that `Ice.Default.Locator` does not list, even after all listed replicas
 /// have gone down. Any thread may call this object. It must outlive the communicator.
@@ -27,34 +29,51 @@ class replica_search {
 
   /// Adds the endpoints of `locator` to those that `ask` contacts.
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin);
-  /// Asks each locator for its replica's endpoints, unless that locator has a request pending. Does not wait. See
-  /// `grid_node::ready` for the arguments of this function and the next.
+  /// Adds the locator of the replica in this process, which needs no connection.
+  void add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator);
+  /// Asks each address for its replica's endpoints, unless a request is pending there. Does not wait. See
+  /// `grid_node::ready` for the arguments of this function and the next two.
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
+  void forget_all_but(const std::vector<node_protocol::member>& members);
   /// Call it before `ask`: each locator that the search hears of is then asked at once, so that `locator_of` knows it.
   void ask_all_locators() noexcept { asks_all_ = true; }
   /// `replica` is the text of its internal endpoints. Null if no locator has named that replica.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> locator_of(const std::string& replica);
-  /// Why the last request to each locator has failed, by its endpoint.
+  /// Why the last request to each address has failed.
   [[nodiscard]] std::map<std::string, std::string> failures();
 
  private:
-  struct known_locator {
-    std::shared_ptr<Ice::LocatorPrx> locator;
-    grid_node::found_by origin{};
-    std::string replica{};       ///< the internal endpoints that it has named last
-    std::string last_replica{};  ///< likewise, but a failure does not clear it
-    bool is_new{true};
+  struct known_address {
+    std::shared_ptr<Ice::LocatorPrx> locator{};  ///< for `locator_of`
+    bool is_exact{true};                         ///< that proxy leads only to this address
+    std::string replica{};                       ///< the internal endpoints that it has named last
+    std::string last_replica{};                  ///< likewise, but a failure does not clear it
+    std::set<std::string> replica_hosts{};       ///< those of `replica`
     bool has_pending_request{false};
     std::string logged_failure{};
   };
+  struct known_locator {
+    std::shared_ptr<Ice::ObjectPrx> locator;
+    grid_node::found_by origin{};
+    peer_address listed{};  ///< has no endpoint if the locator is an object in this process
+    bool is_resolving{false};
+    std::map<std::string, known_address> addresses{};  ///< by their text; empty until the first search
+  };
 
-  void ask(const std::string& endpoint, const known_locator& entry, const std::set<std::string>& connected_replicas);
-  void ask_new_locators();
-  void ask_for_locators(Ice::LocatorPrx& locator);
-  void finish_request(const std::string& endpoint, const std::string& replica, const std::string& failure);
-  [[nodiscard]] std::string describe_failure(const std::exception_ptr& failure) const;
+  /// These two need the mutex.
+  void resolve(const std::string& endpoint, known_locator& entry);
+  void ask_at(const std::string& endpoint, known_locator& entry, const std::vector<peer_address>& found);
+  void handle_answer(const std::string& endpoint, grid_node::found_by origin, const peer_contact& peer);
+  void handle_failure(const std::string& endpoint, const failed_attempt& attempt);
+  void ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator);
+  /// These two need the mutex. The first returns null if the address has been forgotten meanwhile.
+  [[nodiscard]] known_address* finish_request(const std::string& endpoint, const peer_address& address);
+  /// Whether the address belongs to a replica that answers at another one.
+  [[nodiscard]] bool is_alias(const peer_address& address) const;
+  [[nodiscard]] std::string describe_failure(const failed_attempt& attempt) const;
 
+  const std::shared_ptr<peer_connector> connector_;
   const std::string instance_name_;
   event_log& log_;
   const found_handler on_found_;
@@ -63,6 +82,7 @@ class replica_search {
 
   std::mutex mutex_;
   std::map<std::string, known_locator> locators_;  ///< by endpoint
+  std::set<std::string> connected_replicas_;
 };
 
 }  // namespace muster::ice

@@ -2,9 +2,11 @@
 
 #include <utility>
 
+#include "muster/grid/ice/peers/peer_address.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
 #include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
 namespace muster::ice {
@@ -82,6 +84,19 @@ void replica_servant::shutdownAsync(std::function<void()> response, std::functio
     if (const auto link = transport->link_of(current.con)) transport->service().handle_shut_down(link->id());
   }
   response();
+}
+
+void replica_servant::getProxyAsync(std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)> response,
+                                    std::function<void(std::exception_ptr)>, const Ice::Current&) {
+  const auto transport = transport_.lock();
+  response(transport ? transport->own_proxy() : nullptr);
+}
+
+void replica_servant::getAddressesAsync(std::function<void(const Muster::AddressSeq&)> response,
+                                        std::function<void(std::exception_ptr)>, const Ice::Current& current) {
+  const bool may_know = !requires_roles(*current.adapter->getCommunicator()) ||
+                        (current.con && check_role(current.con, peer_kind::replica, /*claimed_name=*/std::nullopt));
+  response(may_know ? own_addresses() : Muster::AddressSeq{});
 }
 
 }  // namespace muster::ice

@@ -31,6 +31,10 @@ class replica_servant final : public Muster::Replica {
                     std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
   void shutdownAsync(std::function<void()> response, std::function<void(std::exception_ptr)> exception,
                      const Ice::Current& current) override;
+  void getProxyAsync(std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)> response,
+                     std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+  void getAddressesAsync(std::function<void(const Muster::AddressSeq&)> response,
+                         std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
 
  private:
   /// Reads the proxy in `encoded`, calls `make_registration` with it, and passes the registration to the service.

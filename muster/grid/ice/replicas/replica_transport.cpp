@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include "muster/grid/daemon/settings/registry_settings.hpp"
+#include "muster/grid/ice/peers/peer_connector.hpp"
+#include "muster/grid/ice/replicas/discovery_round.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
 #include "muster/grid/ice/trust/peer.hpp"
@@ -45,6 +47,7 @@ std::shared_ptr<replica_transport> replica_transport::make(Ice::CommunicatorPtr 
 replica_transport::replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options,
                                      event_log& log)
     : communicator_{std::move(communicator)},
+      connector_{peer_connector::of(communicator_)},
       options_{std::move(options)},
       verifies_peers_{communicator_->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
       requires_roles_{requires_roles(*communicator_)},
@@ -65,6 +68,19 @@ void replica_transport::set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& int
   own_proxy_ = internal;
 }
 
+std::shared_ptr<Ice::ObjectPrx> replica_transport::own_proxy() const {
+  const std::lock_guard lock{mutex_};
+  return own_proxy_;
+}
+
+std::vector<std::string> replica_transport::configured_locators() const {
+  std::vector<std::string> out;
+  if (const auto locator = communicator_->getDefaultLocator(); locator && !options_.locator_is_discovered) {
+    for (const auto& endpoint : locator->ice_getEndpoints()) out.push_back(endpoint->toString());
+  }
+  return out;
+}
+
 std::shared_ptr<Ice::Object> replica_transport::servant() {
   return std::make_shared<replica_servant>(weak_from_this());
 }
@@ -79,6 +95,44 @@ void replica_transport::close() {
     dropped.swap(pending_questions_);
   }
   for (const auto& link : links) link->close();
+}
+
+bool replica_transport::is_open() const {
+  const std::lock_guard lock{mutex_};
+  return !is_closed_;
+}
+
+// --- The questions of a search ---
+
+void replica_transport::discover(replication::discover request) {
+  decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
+  {
+    const std::lock_guard lock{mutex_};
+    if (is_closed_) return;
+    current_round_ = request.question.round;
+    dropped.swap(pending_questions_);
+  }
+  std::make_shared<discovery_round>(shared_from_this(), std::move(request.question))->start(request.known_replicas);
+}
+
+bool replica_transport::is_current(std::uint64_t round) const {
+  const std::lock_guard lock{mutex_};
+  return round == current_round_;
+}
+
+bool replica_transport::expect_answer(const replica_link& link, std::uint64_t round, pending_question question) {
+  const std::lock_guard lock{mutex_};
+  if (is_closed_ || round != current_round_ || !links_.contains(link.id().value())) return false;
+  pending_questions_[link.id().value()] = std::move(question);
+  return true;
+}
+
+replica_transport::pending_question replica_transport::take_question(replication::peer_id peer,
+                                                                     std::optional<std::uint64_t> round) {
+  const std::lock_guard lock{mutex_};
+  if (round && round != current_round_) return {};
+  auto pending = pending_questions_.extract(peer.value());
+  return pending ? std::move(pending.mapped()) : pending_question{};
 }
 
 // --- Calls from the replica's strand ---
@@ -182,14 +236,17 @@ std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPt
     peer_by_connection_.emplace(connection.get(), link->id().value());
   }
   // If the connection is closed already, Ice runs the callback immediately, on another thread.
-  connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
-    if (const auto self = weak.lock()) self->handle_closed(closed);
-  });
+  try {
+    connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
+      if (const auto self = weak.lock()) self->handle_closed(closed);
+    });
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    return nullptr;
+  }
   return link;
 }
 
 void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
-  pending_question unanswered;
   replication::peer_id peer;
   {
     const std::lock_guard lock{mutex_};
@@ -199,13 +256,9 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
     peer_by_connection_.erase(found);
     links_.erase(peer.value());
     std::erase_if(handshakes_, [&](const handshake& one) { return one.peer == peer; });
-    if (const auto pending = pending_questions_.find(peer.value()); pending != pending_questions_.end()) {
-      unanswered = std::move(pending->second);
-      pending_questions_.erase(pending);
-    }
   }
   service_->handle_peer_gone(peer);
-  if (unanswered.retry_target) repeat_question(unanswered);
+  if (const auto asked = take_question(peer); asked.round) asked.round->handle_closed(asked);
 }
 
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
@@ -256,6 +309,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   const auto& reason = *problem;
   log_.write(
       event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
+  if (const auto asked = take_question(link.id()); asked.round) asked.round->handle_rejection(asked, reason);
   // Answer with a refusal, so that the peer logs the reason too. To fill in the refusal's `from`, copy the peer's
   // description and put in this replica's name and role.
   replication::refused refusal{.attempt = 0,
@@ -273,12 +327,14 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   return false;
 }
 
-// Logs that a peer refused to answer a `describe` message. The replication core ignores such a refusal, because it
-// belongs to no session.
-void replica_transport::log_refused_question(const replica_link& link, const replication::refused& refusal) {
+// The replication core ignores such a refusal, because it belongs to no session.
+void replica_transport::handle_refused_question(const replica_link& link, const replication::refused& refusal) {
+  if (refusal.attempt != 0) return;  // it answers `open`
+  const auto asked = take_question(link.id());
+  if (!asked.round) return;
+  asked.round->handle_rejection(asked, refusal.message);
   {
     const std::lock_guard lock{mutex_};
-    if (!pending_questions_.contains(link.id().value())) return;
     if (std::exchange(logged_refusal_, refusal.message) == refusal.message) return;
   }
   log_.write(
@@ -305,17 +361,11 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     link->close();
     return;
   }
-  if (const auto* refusal = std::get_if<replication::refused>(&**message)) log_refused_question(*link, *refusal);
-  pending_question answered;  // outlives the lock, because `~discovery_round` takes the same mutex
+  if (const auto* refusal = std::get_if<replication::refused>(&**message)) handle_refused_question(*link, *refusal);
   if (const auto* answer = std::get_if<replication::description>(&**message)) {
-    {
-      const std::lock_guard lock{mutex_};
-      // A late answer to an earlier round must not end the current one, which would take this replica for silent.
-      if (answer->round == current_round_) {
-        if (auto pending = pending_questions_.extract(link->id().value())) answered = std::move(pending.mapped());
-      }
-    }
-    if (answered.round && dismiss_if_stranger(answered, *link, answer->from)) return;
+    // A late answer to an earlier round must not end the current one, which would take this replica for silent.
+    const auto asked = take_question(link->id(), answer->round);
+    if (asked.round) return asked.round->handle_answer(asked, *link, *answer);
   }
   service_->handle_message(link->id(), std::move(**message));
 }

@@ -21,12 +21,14 @@
 
 namespace muster::ice {
 
+class peer_connector;
+
 struct replica_transport_options {
   std::string instance_name;
   std::string replica_name;
   /// Whether the default locator comes from the discovery plug-in. Normally `discover` looks for a replica at each
-  /// endpoint of the default locator. The plug-in's locator has no endpoints, so `discover` first gets the replicas'
-  /// endpoints from the registry's `Query` object.
+  /// endpoint of the default locator. The plug-in's locator has no endpoints, so `discover` first asks it for those
+  /// of all replicas.
   bool locator_is_discovered{false};
   std::chrono::milliseconds discovery_timeout{2000};
   std::chrono::milliseconds forward_timeout{5000};
@@ -57,11 +59,11 @@ class replica_transport final : public registry::transport, public std::enable_s
   void forward_route(const api::credentials& sender, const api::request& asked, const api::responder& done);
   /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> own_proxy() const;
   /// The servant of `<instance>/MusterReplica`. The caller adds it to the replica's internal object adapter.
   [[nodiscard]] std::shared_ptr<Ice::Object> servant();
   [[nodiscard]] Ice::Identity identity() const { return {"MusterReplica", options_.instance_name}; }
-  /// The endpoints of the default locator, as `registry::service::handle_locator_answer` names them. A single one may
-  /// stand for any number of replicas, as that of a load balancer does, so the result is then empty.
+  /// The endpoints of the default locator, for `replication::options::locators`.
   [[nodiscard]] std::vector<std::string> configured_locators() const;
   /// Closes all connections and drops all later messages.
   void close();
@@ -86,8 +88,6 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
 
  private:
-  /// The work of one call of `discover`. Each pending request holds a reference to the round. So the destructor runs
-  /// when all requests are answered or have failed, and it tells the service that the round is complete.
   class discovery_round;
   friend class discovery_round;
   struct pending_question;
@@ -103,22 +103,21 @@ class replica_transport final : public registry::transport, public std::enable_s
   template <typename Send>
   void forward(replication::peer_id master, registry::registration_done done, const Send& send);
   void handle_closed(const Ice::ConnectionPtr& connection);
-  /// Sends `describe` once more, because its connection ended before the answer came. For example, the connection may
-  /// have ended unnoticed while this process was suspended, so that the first `describe` never arrived.
-  static void repeat_question(const pending_question& unanswered);
-  /// Whether the replication core should not see this answer, because it comes from another grid that the operator has
-  /// not pointed this replica at. If so, the addresses that led there are forgotten.
-  [[nodiscard]] static bool dismiss_if_stranger(const pending_question& answered, replica_link& link,
-                                                const replication::self_description& sender);
+  [[nodiscard]] bool is_open() const;
+  [[nodiscard]] bool is_current(std::uint64_t round) const;
+  /// Returns false if the link has closed, or a later round has begun.
+  [[nodiscard]] bool expect_answer(const replica_link& link, std::uint64_t round, pending_question question);
+  /// The result has no `round` unless a question was pending on the link. With `round`, it must be of that round.
+  [[nodiscard]] pending_question take_question(replication::peer_id peer, std::optional<std::uint64_t> round = {});
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
-  /// Logs that the peer has refused to answer this replica's `describe` message. Does nothing if no `describe` is
-  /// pending on `link`.
-  void log_refused_question(const replica_link& link, const replication::refused& refusal);
+  /// The peer has refused to answer this replica's `describe` message, if one is pending on `link`.
+  void handle_refused_question(const replica_link& link, const replication::refused& refusal);
 
   const Ice::CommunicatorPtr communicator_;
+  const std::shared_ptr<peer_connector> connector_;
   const replica_transport_options options_;
   const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
   const bool requires_roles_;
@@ -141,10 +140,11 @@ class replica_transport final : public registry::transport, public std::enable_s
   std::vector<handshake> handshakes_;  ///< the last one of each link; the latest comes first
   /// A `describe` message that waits for its answer.
   struct pending_question {
-    std::shared_ptr<discovery_round> round;
-    /// The replica to ask again if the connection ends; null if this is already the second try.
-    std::shared_ptr<Ice::ObjectPrx> retry_target;
-    std::string replica;  ///< the key under which the round knows the replica
+    std::shared_ptr<discovery_round> round{};
+    std::shared_ptr<Ice::ObjectPrx> replica{};
+    std::string key{};      ///< under which the round knows the replica
+    std::string address{};  ///< at which it was reached
+    bool is_retry{false};
   };
   std::uint64_t current_round_{0};  ///< the number of the last discovery round; earlier ones ask no replica any more
   std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer

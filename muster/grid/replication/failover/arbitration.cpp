@@ -188,7 +188,8 @@ void arbitration::consider_claim(instant now) {
                               .may_found = *last_search_end_ >= founding_not_before_ && !others_.replica_with_data(now),
                               .has_stranded_quorum = has_stranded_quorum(now),
                               .awaited_locators = awaited,
-                              .record_removal = shared_.options.record_removal},
+                              .record_removal = shared_.options.record_removal,
+                              .contacts = &shared_.contacts},
                              shared_.random);
   if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
   if (!verdict) {

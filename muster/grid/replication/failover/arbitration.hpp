@@ -89,7 +89,7 @@ class arbitration {
   std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
   master_sighting sighting_{shared_.options};
   bool is_cut_off_{false};
-  emptiness_check others_{shared_.options};
+  emptiness_check others_{shared_.options, shared_.contacts};
   instant claim_not_before_{};
   const instant founding_not_before_;
   bool awaits_founding_{false};

@@ -57,6 +57,10 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   start.force = slave.mandate == mandate::forced;
   const auto verdict = check_start(slave.self, slave.meta, *slave.others, start);
   if (verdict.refused) return fail(error{errc::conflict, verdict.cause_for_promotion(start.force)});
+  if (slave.mandate == mandate::promotion && slave.contacts != nullptr) {
+    const auto accepted = slave.contacts->check_replicas(slave.meta.known_replicas, *slave.others);
+    if (!accepted) return fail(accepted.error());
+  }
   grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
   // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
   if (slave.mandate == mandate::none) return claim{next, "the master adopts the arbiter"};

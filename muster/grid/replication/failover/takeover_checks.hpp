@@ -8,6 +8,7 @@
 #include <vector>
 #include "muster/grid/replication/failover/grid_record.hpp"
 #include "muster/grid/replication/journal/durable_meta.hpp"
+#include "muster/grid/replication/protocol/contacts.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
 /// Pure functions that decide whether a slave may *claim* the arbiter's record, and so become the master.
@@ -32,8 +33,9 @@ struct candidacy {
   /// It has had no master for `takeover_timeout`, and reaches `active_slaves_min` (above 0) slaves that have none
   /// either.
   bool has_stranded_quorum{false};
-  std::span<const std::string> awaited_locators{};  ///< those of `options::locators` that have not answered yet
+  std::span<const std::string> awaited_locators{};  ///< those of `contact_book::locators` that have not answered yet
   std::string_view record_removal{};                ///< see `options::record_removal`
+  const contact_book* contacts{nullptr};
 };
 
 struct claim {

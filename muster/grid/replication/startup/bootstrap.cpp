@@ -83,6 +83,7 @@ void bootstrap::judge_answers(instant now) {
   const auto silent = others_.silent_locators(now);
   if (shared_.last_discovery_round < first_round_ || (!silent.empty() && now < gives_up_at_)) return;
   if (!silent.empty() && !is_forced_) {
+    if (const auto accepted = shared_.contacts.check_locators(); !accepted) return withdraw(accepted, now);
     return withdraw(fail(errc::conflict,
                          "no server answers at `{}`; start all servers of --join, or use --force if you are sure that "
                          "none of them has data",

@@ -47,7 +47,7 @@ class bootstrap {
   shared_state& shared_;
   starter& starter_;
   std::optional<follower>& follower_;
-  emptiness_check others_{shared_.options};
+  emptiness_check others_{shared_.options, shared_.contacts};
   stage stage_{stage::idle};
   ticket caller_;
   bool is_forced_{false};

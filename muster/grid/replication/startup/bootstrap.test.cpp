@@ -62,6 +62,25 @@ TEST(bootstrapping, never_happens_without_the_command_and_works_at_any_server) {
   }
 }
 
+TEST(bootstrapping, waits_for_each_address_that_the_latest_search_has_resolved) {
+  waiting_servers grid;
+  grid.at("a").replica->handle_locators({"b", "c", "d"}, /*round=*/2);
+  grid.at("a").replica->handle_locators({"b", "c"}, /*round=*/1);
+  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server answers at `d`;"));
+  grid.at("a").replica->handle_locators({"b", "c"}, /*round=*/3);
+  EXPECT_EQ(grid.try_bootstrap("a"), "");
+}
+
+TEST(bootstrapping, does_not_advise_starting_a_server_that_rejects_the_connection) {
+  waiting_servers grid;
+  grid.crash("c");
+  grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::rejected, "unknown CA"}, /*round=*/1);
+  grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::not_reached}, /*round=*/0);
+  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("rejected (unknown CA)"));
+  grid.at("a").replica->handle_contact({contact::kind::locator, "c", reach::not_reached}, /*round=*/2);
+  EXPECT_THAT(grid.try_bootstrap("a"), HasSubstr("no server answers at `c`;"));
+}
+
 TEST(bootstrapping, needs_force_if_a_server_has_fallen_silent) {
   waiting_servers grid;
   grid.crash("c");

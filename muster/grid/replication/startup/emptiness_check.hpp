@@ -6,19 +6,21 @@
 #include <vector>
 
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/protocol/contacts.hpp"
 
 namespace muster::replication {
 
 /// Collects the evidence that all replicas are empty, which an empty replica needs before it creates a grid. Silence is
-/// no evidence, so the replica at each of `options::locators` must have answered.
+/// no evidence, so the replica at each of `contact_book::locators` must have answered.
 class emptiness_check {
  public:
-  explicit emptiness_check(const options& settings) noexcept : options_{settings} {}
+  emptiness_check(const options& settings, const contact_book& contacts) noexcept
+      : options_{settings}, contacts_{contacts} {}
 
   /// Called with what each other replica says about itself.
   void observe(const self_description& other, instant now);
-  /// The replica at this one of `options::locators` has described itself, or is this one.
-  void handle_locator_answer(const std::string& locator, instant now) { answered_at_[locator] = now; }
+  /// The replica at this address has described itself, or is this one.
+  void handle_locator_answer(const std::string& locator, instant now);
   /// The replicas that have answered so far may have data by now.
   void forget_answers() noexcept { answered_at_.clear(); }
 
@@ -28,9 +30,12 @@ class emptiness_check {
   [[nodiscard]] std::vector<std::string> silent_locators(instant now) const;
 
  private:
+  /// A replica with data may be emptied too. But only a list of locators can make sure that it is not just down.
+  [[nodiscard]] bool can_ask_again() const noexcept { return !contacts_.locators().empty(); }
   [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
 
   const options& options_;
+  const contact_book& contacts_;
   std::map<std::string, instant> answered_at_;     ///< by locator
   std::map<std::string, instant> has_data_until_;  ///< by name
 };

@@ -50,6 +50,15 @@ bool starter::take_done() noexcept {
   return true;
 }
 
+void starter::depose_predecessors() {
+  for (const auto search = std::exchange(discovery_, {}); const auto& [peer, other] : search.answers()) {
+    if (other.role != role::master || compare(shared_.history(), other.history).relation != relation::predecessor) {
+      continue;
+    }
+    shared_.send(peer, description{.round = 0, .from = shared_.describe_self()});
+  }
+}
+
 bool starter::may_yield_to(const self_description& other) const {
   const auto& options = shared_.options;
   // An appointed master has no configuration to correct, so a refusal would keep it down for good.
@@ -153,6 +162,14 @@ void starter::report_silent_replicas(const std::vector<self_description>& others
   }
 }
 
+result<void> starter::check_rejections(start_kind kind, const std::vector<self_description>& others) const {
+  if (stage_ != stage::asking || kind == start_kind::restart || shared_.options.force || shared_.options.read_only) {
+    return {};
+  }
+  return kind == start_kind::fresh ? shared_.contacts.check_locators()
+                                   : shared_.contacts.check_replicas(shared_.journal.meta().known_replicas, others);
+}
+
 void starter::decide_start_as_master(const std::vector<self_description>& others) {
   new_meta_ = shared_.journal.meta();
   const self_description self = shared_.describe_self();
@@ -174,6 +191,10 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
              ? ". To look at this replica's data anyway, start it with --readonly and --force, which discards no data"
              : ""));
     return;
+  }
+  if (const auto accepted = check_rejections(verdict.kind, others); !accepted) {
+    const auto& reason = accepted.error().message;
+    return is_promotion_ || shared_.configured_role() == role::slave ? yield(reason) : refuse(reason);
   }
   if (verdict.overridden) {
     shared_.report(event_kind::start_forced, shared_.options.name,

@@ -37,6 +37,9 @@ class starter {
 
   /// True once for each complete start. The replica must then begin to work as master or slave.
   [[nodiscard]] bool take_done() noexcept;
+  /// Call it when the master serves. An earlier master that has answered during the start still accepts changes, which
+  /// it will have to set aside. So it is told on that connection, without waiting for the next search.
+  void depose_predecessors();
   /// Refuses the start; the process must end.
   void refuse(const std::string& text);
 
@@ -47,6 +50,9 @@ class starter {
   void store_role_of_master();
   void report_silent_replicas(const std::vector<self_description>& others);
   void decide_start_as_master(const std::vector<self_description>& others);
+  /// A replica that has rejected the search must not pass for one that is down. But it does not stop a master's
+  /// restart, or else one expired certificate would keep the whole grid from accepting changes.
+  [[nodiscard]] result<void> check_rejections(start_kind kind, const std::vector<self_description>& others) const;
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
   /// Whether the master of the later term that `other` knows may be among the silent replicas.
   [[nodiscard]] bool may_await_successor(const self_description& other) const;

@@ -1,0 +1,80 @@
+#include "muster/grid/daemon/tls_dial.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include <openssl/ssl.h>
+
+namespace muster::os {
+namespace {
+
+using address_and_port = std::pair<std::string, std::string>;
+
+struct running_dials {
+  std::mutex mutex;
+  std::map<address_and_port, std::weak_ptr<tls_dial>> by_address;
+};
+
+running_dials& dials_of_process() {
+  static running_dials all;
+  return all;
+}
+
+std::shared_ptr<tls_dial> dial_of(int socket) {
+  sockaddr_storage storage{};
+  socklen_t size = sizeof storage;
+  auto* const peer = reinterpret_cast<sockaddr*>(&storage);
+  std::array<char, NI_MAXHOST> address{};
+  std::array<char, NI_MAXSERV> port{};
+  if (::getpeername(socket, peer, &size) != 0 || ::getnameinfo(peer, size, address.data(), address.size(), port.data(),
+                                                               port.size(), NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
+    return nullptr;
+  }
+  auto& all = dials_of_process();
+  const std::lock_guard lock{all.mutex};
+  const auto found = all.by_address.find({address.data(), port.data()});
+  return found == all.by_address.end() ? nullptr : found->second.lock();
+}
+
+void expect_name(SSL& connection, const expected_host& host) {
+  auto* const checks = SSL_get0_param(&connection);
+  // A connection that Ice has opened by name keeps that name.
+  if (host.name.empty() || X509_VERIFY_PARAM_get0_host(checks, 0) != nullptr) return;
+  // The check of the address is removed only when that of the name is in place.
+  if (X509_VERIFY_PARAM_set1_host(checks, host.name.c_str(), 0) != 1) return;
+  X509_VERIFY_PARAM_set1_ip(checks, nullptr, 0);
+  if (host.sends_name) SSL_set_tlsext_host_name(&connection, host.name.c_str());
+}
+
+}  // namespace
+
+std::shared_ptr<const tls_dial> begin_tls_dial(const std::string& address, int port, const expected_host& host) {
+  auto& all = dials_of_process();
+  const std::lock_guard lock{all.mutex};
+  std::erase_if(all.by_address, [](const auto& entry) { return entry.second.expired(); });
+  auto& entry = all.by_address[{address, std::to_string(port)}];
+  if (const auto running = entry.lock()) return running->host == host ? running : nullptr;
+  auto dial = std::make_shared<tls_dial>();
+  dial->host = host;
+  entry = dial;
+  return dial;
+}
+
+void enable_tls_dials(ssl_ctx_st& context) {
+  if (SSL_CTX_get_info_callback(&context) == nullptr) SSL_CTX_set_info_callback(&context, follow_tls_dial);
+}
+
+void follow_tls_dial(const ssl_st* connection, int step, int /*value*/) {
+  if ((step != SSL_CB_HANDSHAKE_START && step != SSL_CB_HANDSHAKE_DONE) || SSL_is_server(connection) != 0) return;
+  const auto dial = dial_of(SSL_get_fd(connection));
+  if (!dial) return;
+  if (step == SSL_CB_HANDSHAKE_START) return expect_name(*const_cast<SSL*>(connection), dial->host);
+  ++dial->finished_handshakes;
+}
+
+}  // namespace muster::os

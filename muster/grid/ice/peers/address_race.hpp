@@ -1,0 +1,58 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/grid/ice/peers/address_dialler.hpp"
+#include "muster/grid/ice/peers/attempt_schedule.hpp"
+#include "muster/grid/ice/peers/endpoint_resolver.hpp"
+
+namespace muster::ice {
+
+/// Carries out one call of `peer_connector::connect`, by driving an `attempt_schedule`. Only the strand may call it.
+class address_race : public std::enable_shared_from_this<address_race> {
+ public:
+  /// Where a peer has answered last.
+  struct winner {
+    std::string address;
+    std::weak_ptr<Ice::Connection> connection;
+  };
+  /// These outlive all tasks of the strand.
+  struct ports {
+    os::strand& strand;
+    endpoint_resolver& resolver;
+    address_dialler& dialler;
+    std::map<std::string, winner>& winners;  ///< by `peer_key_of`
+  };
+
+  address_race(ports dependencies, peer_request request, std::function<void(const peer_outcome&)> done);
+  void start();
+
+ private:
+  void add(const std::vector<peer_address>& found);
+  void proceed();
+  void identify(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed) const;
+  void handle_outcome(std::size_t number, const attempt_outcome& outcome);
+  void handle_failure(std::size_t number, const failed_attempt& failure);
+  void give_up();
+  void finish(const peer_outcome& outcome);
+
+  const ports ports_;
+  peer_request request_;
+  std::function<void(const peer_outcome&)> done_;  ///< null once it has been called
+  const std::string key_;
+  const Ice::EndpointSeq endpoints_;
+  const instant deadline_;
+  winner last_winner_;
+  attempt_schedule schedule_;
+  std::vector<peer_address> addresses_;  ///< by their numbers in the schedule
+  /// By the same numbers. An attempt that is still running is entered as silent.
+  std::map<std::size_t, failed_attempt> failures_;
+  bool is_peer_down_{false};
+  os::strand::timer timer_;
+};
+
+}  // namespace muster::ice

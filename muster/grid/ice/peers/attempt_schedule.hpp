@@ -1,0 +1,66 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::ice {
+
+/// Decides when to try which address of a peer, and when to give up. It is a core without I/O.
+///
+/// As in Happy Eyeballs (RFC 8305), an attempt starts when an earlier one fails or after a delay, and the earlier ones
+/// continue. The attempts divide one `stagger` among them, so the last address has most of the timeout, however many
+/// dead ones precede it.
+class attempt_schedule {
+ public:
+  static constexpr duration stagger = std::chrono::milliseconds{250};
+  /// How long the other addresses may still answer once the peer seems to be down.
+  static constexpr duration down_grace = std::chrono::milliseconds{500};
+  static constexpr std::size_t attempts_max = 64;
+
+  struct candidate {
+    unsigned rank{0};  ///< lower ranks start first, and equal ones in the order of their arrival
+    /// It starts only when all others have failed, or after half of the timeout. So a plain connection does not win
+    /// against one with TLS merely because it is faster.
+    bool is_fallback{false};
+  };
+
+  /// `lookups` is the number of calls of `handle_lookup` that will follow.
+  attempt_schedule(std::size_t lookups, duration timeout, instant now) noexcept;
+
+  /// Adds the addresses of one endpoint. All candidates are numbered from 0, in the order of their arrival.
+  void handle_lookup(std::span<const candidate> found, instant now);
+  void handle_failure(std::size_t number, instant now);
+  /// The peer's host has refused a connection.
+  void handle_peer_down(instant now) noexcept;
+
+  /// Returns the number of a candidate to try now. Call it until it returns nothing.
+  [[nodiscard]] std::optional<std::size_t> poll_attempt(instant now);
+  [[nodiscard]] bool has_failed(instant now) const;
+  [[nodiscard]] instant next_deadline(instant now) const;
+
+ private:
+  enum class progress : std::uint8_t { queued, running, failed };
+  struct attempt {
+    candidate address;
+    progress state{progress::queued};
+  };
+
+  [[nodiscard]] std::size_t count(progress state) const;
+  /// The numbers of the queued candidates that may start at this time.
+  [[nodiscard]] std::vector<std::size_t> startable(instant now) const;
+
+  std::vector<attempt> attempts_;
+  std::size_t pending_lookups_;
+  instant next_start_;
+  instant last_start_;  ///< all candidates that may start have started by then
+  instant fallback_at_;
+  instant deadline_;
+};
+
+}  // namespace muster::ice

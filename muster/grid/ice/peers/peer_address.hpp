@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <Ice/Communicator.h>
+#include <Ice/Proxy.h>
+
+namespace muster::ice {
+
+/// One address at which a peer may listen: an endpoint of its proxy, after the host name has been resolved.
+struct peer_address {
+  std::string listed{};  ///< the text of the endpoint in the proxy
+  std::string name{};    ///< the host name that was looked up, if any
+  std::string host{};    ///< empty if that lookup has failed
+  int port{0};
+  Ice::EndpointPtr endpoint{};  ///< has `host`; null if Ice must find the way, as to an object in this process
+
+  [[nodiscard]] bool is_unresolved() const noexcept { return host.empty() && !name.empty(); }
+  [[nodiscard]] bool is_secure() const { return endpoint && endpoint->getInfo()->secure(); }
+  [[nodiscard]] bool is_ipv6() const noexcept { return host.find(':') != std::string::npos; }
+  /// Whether a connection to it ends on this machine.
+  [[nodiscard]] bool is_own() const;
+  /// For example "tcp -h registry.example.org -p 4061 -t 60000 (10.0.0.1)".
+  [[nodiscard]] std::string text() const;
+};
+
+/// The addresses of all interfaces of this machine.
+[[nodiscard]] std::vector<std::string> own_addresses();
+
+/// Resolves nothing, so the result's `host` may be a name.
+[[nodiscard]] peer_address address_of(const Ice::EndpointPtr& endpoint);
+[[nodiscard]] std::set<std::string> hosts_of(const Ice::ObjectPrx& proxy);
+/// Identifies a peer by its endpoints. It leaves out their timeouts, which differ between the proxies for one peer.
+[[nodiscard]] std::string peer_key_of(const Ice::ObjectPrx& proxy);
+
+/// Null for Bluetooth.
+[[nodiscard]] std::shared_ptr<Ice::IPEndpointInfo> ip_layer_of(const Ice::EndpointPtr& endpoint);
+/// A copy of the endpoint with another host.
+[[nodiscard]] Ice::EndpointPtr with_host(const Ice::Communicator& communicator, const Ice::EndpointPtr& endpoint,
+                                         const std::string& host);
+
+}  // namespace muster::ice

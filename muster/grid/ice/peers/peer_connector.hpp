@@ -1,0 +1,59 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include <Ice/Plugin.h>
+
+#include "muster/grid/ice/peers/peer_request.hpp"
+
+namespace muster::os {
+class strand;
+}
+
+namespace muster::ice {
+
+/// Reaches peers for replicas, nodes, agents and commands. Ice itself tries addresses one after another, so that one
+/// dead address uses up the whole timeout. See docs/internals/adr/0056-one-connector-reaches-all-peers.md.
+///
+/// A session wants one peer, and calls `connect`. A search wants every peer behind a list of names, so it calls
+/// `resolve`, and then `ask` for each address.
+///
+/// Any thread may call the functions, and none of them blocks. Each handler runs once, on the connector's thread, and
+/// must neither block nor throw. The connector is a plug-in of its communicator, so no handler runs after that has been
+/// destroyed.
+class peer_connector final : public Ice::Plugin {
+ public:
+  /// Returns the communicator's connector, which the first call creates. A handler must not call it.
+  [[nodiscard]] static std::shared_ptr<peer_connector> of(const Ice::CommunicatorPtr& communicator);
+
+  explicit peer_connector(const Ice::CommunicatorPtr& communicator);
+  ~peer_connector() override;
+
+  /// Tries the addresses of the proxy concurrently. With a question, the proxy stands for one peer: the address that
+  /// worked last goes first, and one at which another peer answers has failed. Without a question, any peer will do.
+  void connect(peer_request request, std::function<void(const peer_outcome&)> done);
+  /// See `endpoint_resolver`.
+  void resolve(Ice::EndpointPtr endpoint, duration timeout, std::function<void(const std::vector<peer_address>&)> done);
+  /// Asks the request's question at this address, instead of the proxy's endpoints.
+  void ask(peer_address address, peer_request request, std::function<void(const attempt_outcome&)> done);
+  /// Whether only this connector can connect to the numeric address, because TLS must check its name. Only a
+  /// handler may call it.
+  [[nodiscard]] bool must_check_name_of(const peer_address& address) const;
+
+  void initialize() override {}
+  void destroy() override;
+
+ private:
+  struct parts;
+
+  const std::shared_ptr<os::strand> strand_;
+  std::unique_ptr<parts> parts_;
+};
+
+/// `peer_connector::connect` for commands. Blocks, and returns the proxy bound to a connection, with the request's
+/// timeout for its invocations. Throws the Ice exception that tells the most.
+[[nodiscard]] std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request);
+
+}  // namespace muster::ice

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <exception>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <Ice/Connection.h>
+#include <tl/expected.hpp>
+
+#include "muster/base/instant.hpp"
+#include "muster/grid/ice/peers/peer_address.hpp"
+
+/// The arguments and results of `peer_connector`.
+namespace muster::ice {
+
+/// A peer that has answered.
+struct peer_contact {
+  peer_address address;
+  Ice::ConnectionPtr connection;             ///< null if the object is in this process
+  std::shared_ptr<Ice::ObjectPrx> proxy;     ///< the request's proxy, bound to that connection
+  std::shared_ptr<Ice::ObjectPrx> answer{};  ///< to the request's question
+};
+
+using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
+using exception_handler = std::function<void(const std::exception_ptr&)>;
+/// Asks who is at the other end of a connection. The answer is a proxy with the endpoints that this peer publishes.
+using peer_question = std::function<void(const peer_contact&, const proxy_handler&, const exception_handler&)>;
+
+/// The questions for a replica's internal endpoints, and for its client endpoints. Each returns the same kind.
+void ask_for_internal_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
+void ask_for_client_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
+/// The question for a locator, which returns the internal endpoints of its replica.
+[[nodiscard]] peer_question ask_for_replica_of(std::string instance_name);
+
+struct failed_attempt {
+  /// What the exception does not tell.
+  enum class finding : std::uint8_t { none, other_peer, closed_after_handshake };
+
+  peer_address address;
+  std::exception_ptr cause;  ///< an Ice exception
+  finding found{finding::none};
+
+  /// Whether a process runs there, but TLS has failed between it and this one.
+  [[nodiscard]] bool is_rejection() const;
+  /// The cause in one line, which is the same for each repetition.
+  [[nodiscard]] std::string reason() const;
+};
+
+/// The failure of an address that has not answered in time, or whose name has not been resolved.
+[[nodiscard]] failed_attempt silence_at(const peer_address& address);
+
+struct unreached_peer {
+  /// Never empty. The first one tells the most about the peer: a rejection, or else a refusal, comes before a timeout,
+  /// and this machine's own addresses come last.
+  std::vector<failed_attempt> attempts;
+  bool is_down{false};  ///< its host has refused the connection, so the other addresses got only a short time
+
+  /// Each address with its cause.
+  [[nodiscard]] std::string text() const;
+};
+
+struct peer_request {
+  /// Its settings apply to each attempt, such as its connection id, its timeout and its preference for TLS.
+  std::shared_ptr<Ice::ObjectPrx> proxy;
+  duration timeout{};
+  peer_question question{};
+  /// No other request has the proxy's connection id, so the connector closes the connections that it does not return.
+  /// Otherwise Ice closes them when they are idle.
+  bool is_exclusive{false};
+  /// The caller has an alternative to this peer. So a refusal at any numeric endpoint of another machine suggests that
+  /// the peer is down.
+  bool fails_fast{false};
+  /// Reports a rejection at once, while the attempts at other addresses continue.
+  std::function<void(const failed_attempt&)> on_rejection{};
+};
+
+using attempt_outcome = tl::expected<peer_contact, failed_attempt>;
+using peer_outcome = tl::expected<peer_contact, unreached_peer>;
+
+/// Whether the exception has one of these types, or is derived from one.
+template <typename... Exceptions>
+[[nodiscard]] bool is_one_of(const std::exception_ptr& exception) {
+  try {
+    std::rethrow_exception(exception);
+  } catch (const std::exception& caught) {
+    return (... || (dynamic_cast<const Exceptions*>(&caught) != nullptr));
+  }
+}
+
+}  // namespace muster::ice

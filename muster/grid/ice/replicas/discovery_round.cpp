@@ -1,0 +1,363 @@
+#include "muster/grid/ice/replicas/discovery_round.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "muster/grid/ice/peers/peer_connector.hpp"
+#include "muster/grid/replication/startup/history_checks.hpp"
+#include "muster/ice/base/proxies.hpp"
+
+namespace muster::ice {
+namespace {
+
+event passed_over() { return event{severity::warning, "replica_passed_over"}; }
+
+}  // namespace
+
+replica_transport::discovery_round::discovery_round(std::shared_ptr<replica_transport> transport,
+                                                    replication::describe question)
+    : transport_{std::move(transport)},
+      question_{std::move(question)},
+      timeout_{transport_->options_.discovery_timeout},
+      timeout_ms_{static_cast<int>(timeout_.count())} {
+  ledger_.handle_description(search_ledger::own_key, client_hosts_of(question_.from));
+  ledger_.handle_machine(search_ledger::own_key, own_addresses());
+}
+
+replica_transport::discovery_round::~discovery_round() {
+  forget_strangers();
+  complete();
+  // It is normal that some replicas are down. It matters to a slave without a master, and to a master that starts.
+  const bool needs_others = question_.from.role == replication::role::slave ||
+                            (question_.from.phase == replication::phase::asking && !question_.remembered.empty());
+  const bool is_outage = needs_others && !has_found_master_;
+  if (is_outage && transport_->is_open()) {
+    for (const auto& failure : ledger_.failures()) {
+      log_once(event{severity::warning, "replica_unreachable"}, failure.address, failure.cause);
+    }
+  }
+  const std::lock_guard lock{transport_->mutex_};
+  // The cause for a host that is switched off alternates between a timeout and a missing route.
+  if (is_outage && transport_->logged_failures_.size() < search_ledger::entries_max) {
+    failures_.merge(transport_->logged_failures_);
+  }
+  transport_->logged_failures_ = std::move(failures_);
+}
+
+// --- The end of the round ---
+
+template <typename Answer, typename Send>
+void replica_transport::discovery_round::await(const Send& send, std::function<void(const Answer&)> use) {
+  update([this] { ++awaited_; });
+  const auto end = [this, self = shared_from_this()] { update([this] { --awaited_; }); };
+  const auto on_answer = [end, use = std::move(use)](const Answer& answer) {
+    use(answer);
+    end();
+  };
+  try {
+    send(on_answer, [end](const std::exception_ptr&) { end(); });
+  } catch (const Ice::Exception&) {
+    end();  // The process is shutting down, or the connection has ended. That counts as no answer.
+  }
+}
+
+void replica_transport::discovery_round::update(const std::function<void()>& change) {
+  const std::lock_guard lock{mutex_};
+  change();
+  if (!is_complete_ && awaited_ == 0 && ledger_.is_settled()) complete();
+}
+
+// The core decides at its deadline, even if a dead address keeps the round open. So it hears of each rejection at once.
+void replica_transport::discovery_round::report_rejections() const {
+  for (const auto& contact : ledger_.contacts()) {
+    if (contact.outcome == replication::reach::rejected) transport_->service().handle_contact(contact, question_.round);
+  }
+}
+
+void replica_transport::discovery_round::complete() {
+  if (std::exchange(is_complete_, true)) return;
+  auto& service = transport_->service();
+  service.handle_locators(ledger_.listed_addresses(), question_.round);
+  for (const auto& contact : ledger_.contacts()) service.handle_contact(contact, question_.round);
+  service.handle_discovery_complete(question_.round);
+}
+
+// --- Locators ---
+
+void replica_transport::discovery_round::start(const std::vector<replication::replica_info>& known_replicas) {
+  for (const auto& known : known_replicas) ask_known_replica(known);
+  try {
+    ask_default_locator();
+  } catch (const Ice::LocalException& exception) {
+    transport_->log_.write(event{severity::warning, "replica_search_failed"}.with("message", exception.what()));
+  }
+  update([this] { --awaited_; });
+}
+
+void replica_transport::discovery_round::ask_known_replica(const replication::replica_info& known) {
+  const auto endpoints = registry::decode_replica_endpoints(known.endpoints);
+  if (!endpoints) return;
+  const trail way{.recorded = {known}};
+  if (const auto internal = decode(endpoints->published.internal)) {
+    ask_replica(apply_tls_requirement(internal, source::recorded), way);
+  }
+  // The internal endpoints may have a different port after a restart of that replica. So also ask the locator at its
+  // client endpoints, which have a fixed port.
+  if (const auto client = decode(endpoints->published.client)) {
+    ask_locator(client->ice_identity({"Locator", transport_->options_.instance_name}), source::recorded, way);
+  }
+}
+
+void replica_transport::discovery_round::ask_default_locator() {
+  const auto locator = transport_->communicator_->getDefaultLocator();
+  if (!locator) return;
+  if (!transport_->options_.locator_is_discovered) {
+    return ask_locator(locator, source::configured, {.is_configured = true, .is_listed = true});
+  }
+  // The discovery plug-in's locator is an object in this process and has no endpoints, so ask it for those of all
+  // replicas.
+  const auto plugin = locator->ice_invocationTimeout(timeout_ms_);
+  const Ice::Identity id{"Locator", transport_->options_.instance_name};
+  // Any grid on the network can answer a discovery, so the answer must not keep a master from starting.
+  const trail way{.is_configured = question_.from.phase != replication::phase::asking};
+  await<proxy>([&](const auto& done, const auto& failed) { plugin->findObjectByIdAsync(id, done, failed); },
+               [this, way](const proxy& all_locators) {
+                 if (all_locators) ask_locator(all_locators, source::configured, way);
+               });
+}
+
+void replica_transport::discovery_round::ask_locator(const proxy& locator, source origin, const trail& way) {
+  const auto endpoints = locator->ice_getEndpoints();
+  const auto is_own = [](const Ice::EndpointPtr& endpoint) { return address_of(endpoint).is_own(); };
+  const bool is_elsewhere = origin == source::recorded && !std::ranges::all_of(endpoints, is_own);
+  const auto target = locator->ice_locator(nullptr)->ice_connectionId("muster-search")->ice_timeout(timeout_ms_);
+  for (const auto& endpoint : endpoints) {
+    // What answers at an address that both machines have, such as 172.17.0.1, tells nothing about the known replica.
+    const trail way_there = is_elsewhere && is_own(endpoint) ? trail{} : way;
+    await<std::vector<peer_address>>(
+        [&](const auto& done, const auto&) { transport_->connector_->resolve(endpoint, timeout_, done); },
+        [this, target, origin, way_there](const std::vector<peer_address>& addresses) {
+          for (const auto& address : addresses) ask_locator_at(address, target, origin, way_there);
+        });
+  }
+}
+
+void replica_transport::discovery_round::ask_locator_at(const peer_address& address, const proxy& locator,
+                                                        source origin, const trail& way) {
+  std::optional<std::size_t> number;
+  update([&] { number = ledger_.add_locator(address, origin == source::configured, way); });
+  if (!number) return;
+  transport_->connector_->ask(
+      address, {locator, timeout_, ask_for_replica_of(transport_->options_.instance_name)},
+      std::bind_front(&discovery_round::handle_locator, shared_from_this(), *number, origin, way));
+}
+
+void replica_transport::discovery_round::handle_locator(std::size_t number, source origin, const trail& way,
+                                                        const attempt_outcome& outcome) {
+  if (!outcome) {
+    const auto& failure = outcome.error();
+    log_if_lasting(failure);
+    return update([&] {
+      ledger_.handle_locator_failure(number, {failure.address.text(), failure.reason(), failure.is_rejection()});
+      if (failure.is_rejection()) report_rejections();
+    });
+  }
+  if (origin != source::reported) {
+    const auto locator = Ice::uncheckedCast<Ice::LocatorPrx>(outcome->proxy);
+    const Ice::Identity id{"Locator", transport_->options_.instance_name};
+    await<proxy>([&](const auto& done, const auto& failed) { locator->findObjectByIdAsync(id, done, failed); },
+                 [this, onward = trail{way.is_configured}](const proxy& others) {
+                   if (others) ask_locator(others->ice_twoway(), source::reported, onward);
+                 });
+  }
+  const bool is_trusted = origin == source::configured && outcome->address.is_secure();
+  const auto internal =
+      is_trusted || !outcome->answer ? outcome->answer : apply_tls_requirement(outcome->answer, origin);
+  if (!internal || internal->ice_getEndpoints().empty()) {
+    return update([&] {
+      ledger_.handle_locator_failure(number, {outcome->address.text(), "it names no usable internal endpoint"});
+    });
+  }
+  const auto key = ask_replica(internal, way);
+  update([&] {
+    ledger_.handle_locator_answer(number, key);
+    report_rejections();  // the round may have met this replica before
+  });
+}
+
+// --- Replicas ---
+
+std::string replica_transport::discovery_round::ask_replica(const proxy& internal, const trail& way) {
+  auto key = peer_key_of(*internal);
+  const auto own = transport_->own_proxy();
+  if (key.empty() || (own && key == peer_key_of(*own))) return search_ledger::own_key;
+  bool must_ask = false;
+  update([&] { must_ask = ledger_.add_replica(key, way); });
+  // The connection id keeps Ice from sharing the connection with unrelated proxies to the same endpoints.
+  const auto replica = internal->ice_identity(transport_->identity())
+                           ->ice_locator(nullptr)
+                           ->ice_collocationOptimized(false)
+                           ->ice_connectionId("muster-replica")
+                           ->ice_timeout(timeout_ms_);
+  if (must_ask) connect({shared_from_this(), replica, key});
+  return key;
+}
+
+void replica_transport::discovery_round::connect(const pending_question& question) {
+  peer_request request{question.replica, timeout_};
+  request.question = [this, question](const peer_contact& peer, const proxy_handler& done,
+                                      const exception_handler& failed) {
+    // The replica may have gained an address since its endpoints were recorded. It is then asked under its new key.
+    const auto on_answer = [this, question, done](const proxy& current) {
+      if (current && question_.from.history.has_database()) {
+        ask_replica(apply_tls_requirement(current, source::reported), {});
+      }
+      done(current);
+    };
+    ask_for_internal_endpoints(peer, on_answer, failed);
+  };
+  request.on_rejection = [this, question](const failed_attempt& attempt) {
+    update([&] {
+      ledger_.handle_replica_failure(question.key, {attempt.address.text(), attempt.reason(), /*is_rejection=*/true});
+      report_rejections();
+    });
+  };
+  transport_->connector_->connect(std::move(request), [this, question](const peer_outcome& outcome) {
+    outcome ? send_question(question, *outcome) : give_up(question.key, outcome.error());
+  });
+}
+
+void replica_transport::discovery_round::send_question(pending_question question, const peer_contact& peer) {
+  question.address = peer.address.text();
+  const auto link = transport_->link_of(peer.connection);
+  if (!link) return handle_closed(question);
+  if (!transport_->is_current(question_.round)) return;
+  if (!link->try_begin_question()) {
+    link->close();  // Earlier questions on this connection got no answer, so open a new one.
+    return connect(question);
+  }
+  // This is what the log shows if the next round begins first.
+  update([&] {
+    ledger_.handle_replica_failure(question.key, {question.address, "it is connected, but has not answered"});
+  });
+  if (!transport_->expect_answer(*link, question_.round, question)) return handle_closed(question);
+  const auto remote = link->remote()->ice_invocationTimeout(timeout_ms_);
+  await<std::vector<std::string>>(
+      [&](const auto& done, const auto& failed) { remote->getAddressesAsync(done, failed); },
+      [this, key = question.key](const std::vector<std::string>& addresses) {
+        update([&] { ledger_.handle_machine(key, addresses); });
+      });
+  link->send(question_, replication::handshake_version);
+}
+
+void replica_transport::discovery_round::give_up(const std::string& key, const unreached_peer& peer) {
+  log_if_lasting(peer.attempts.front());
+  update([&] {
+    std::set<std::string> dead_hosts;
+    for (const auto& attempt : peer.attempts) {
+      ledger_.handle_replica_failure(key, {attempt.address.text(), attempt.reason()});
+      if (peer.is_down && is_one_of<Ice::TimeoutException>(attempt.cause)) dead_hosts.insert(attempt.address.host);
+    }
+    ledger_.give_up(key, dead_hosts);
+  });
+}
+
+void replica_transport::discovery_round::handle_answer(const pending_question& asked, replica_link& link,
+                                                       const replication::description& answer) {
+  using replication::answer_verdict;
+  const auto& sender = answer.from;
+  const auto client_hosts = client_hosts_of(sender);
+  auto verdict = answer_verdict::counts;
+  update([&] {
+    verdict = judge_answer(question_.from, sender, ledger_.trail_of(asked.key), transport_->options_.keeps_role);
+    ledger_.handle_description(asked.key, client_hosts);
+    if (verdict == answer_verdict::stranger) ledger_.handle_stranger(asked.key, sender.history.database);
+    if (verdict != answer_verdict::counts) return;
+    has_found_master_ |= is_serving_master(sender);
+    transport_->service().handle_message(link.id(), answer);  // it must arrive before the round's end
+  });
+  if (verdict == answer_verdict::invited) link.send(invitation(question_, sender.name), replication::handshake_version);
+}
+
+void replica_transport::discovery_round::handle_rejection(const pending_question& asked, const std::string& reason) {
+  update([&] {
+    ledger_.handle_replica_failure(asked.key, {asked.address, reason, /*is_rejection=*/true});
+    ledger_.give_up(asked.key);
+    report_rejections();
+  });
+}
+
+void replica_transport::discovery_round::handle_closed(const pending_question& asked) {
+  if (asked.is_retry) return update([&] { ledger_.give_up(asked.key); });
+  auto again = asked;
+  again.is_retry = true;
+  connect(again);
+}
+
+// --- Proxies and the log ---
+
+std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::decode(
+    const catalog::encoded_proxy& encoded) const {
+  return encoded.is_null() ? nullptr : to_proxy(transport_->communicator_, encoded.content()).value_or(nullptr);
+}
+
+std::set<std::string> replica_transport::discovery_round::client_hosts_of(
+    const replication::self_description& replica) const {
+  const auto endpoints = registry::decode_replica_endpoints(replica.endpoints);
+  const auto client = endpoints ? decode(endpoints->published.client) : nullptr;
+  return client ? hosts_of(*client) : std::set<std::string>{};
+}
+
+std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_requirement(const proxy& other,
+                                                                                          source origin) {
+  const auto own = transport_->own_proxy();
+  if (!own || !std::ranges::all_of(own->ice_getEndpoints(), is_secure)) return other;
+  auto secure = with_secure_endpoints_only(other);
+  // Warn if no endpoint is left, but not if a `reported` locator named the replica. A trusted locator may name the
+  // same replica, which is then contacted after all.
+  if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
+    log_once(passed_over(), other->ice_getEndpoints().front()->toString(),
+             "it has no internal endpoint with TLS; this replica has only such endpoints, so it contacts replicas "
+             "without TLS only if a configured locator with TLS names them");
+  }
+  return secure;
+}
+
+// Keeps an address that the configuration names too. Without its record, the stranger would refuse the next start.
+void replica_transport::discovery_round::forget_strangers() {
+  for (const auto& [key, database] : ledger_.strangers()) {
+    const trail& way = ledger_.trail_of(key);
+    for (const auto& replica : way.recorded) {
+      if (!way.is_configured) transport_->service().forget_replica(replica);
+      log_once(passed_over(), fmt::format("replica '{}'", replica.name),
+               fmt::format("database {} answers at its address{}", database,
+                           way.is_configured ? "; unless it has lost its data, take that out of Ice.Default.Locator"
+                                             : ", which is forgotten"));
+    }
+  }
+}
+
+void replica_transport::discovery_round::log_if_lasting(const failed_attempt& attempt) {
+  const bool uses_tls = attempt.address.is_secure();
+  if (is_one_of<Ice::SecurityException, Ice::DNSException>(attempt.cause) ||
+      (uses_tls && is_one_of<Ice::ProtocolException>(attempt.cause))) {
+    log_once(passed_over(), attempt.address.text(), attempt.reason());
+  } else if (uses_tls && is_one_of<Ice::ConnectionLostException>(attempt.cause)) {
+    log_once(passed_over(), attempt.address.text(),
+             "it closed the connection immediately; it probably does not accept this replica's certificate");
+  }
+}
+
+void replica_transport::discovery_round::log_once(event entry, const std::string& subject, const std::string& reason) {
+  const auto text = fmt::format("{}: {}", subject, reason);
+  {
+    const std::scoped_lock lock{mutex_, transport_->mutex_};
+    if (!failures_.insert(text).second || transport_->logged_failures_.contains(text)) return;
+  }
+  transport_->log_.write(std::move(entry).with("message", text));
+}
+
+}  // namespace muster::ice

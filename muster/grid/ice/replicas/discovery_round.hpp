@@ -1,0 +1,101 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/grid/ice/peers/peer_request.hpp"
+#include "muster/grid/ice/replicas/replica_transport.hpp"
+#include "muster/grid/ice/replicas/search_ledger.hpp"
+
+namespace muster::ice {
+
+/// Carries out one call of `replica_transport::discover`. Each pending request holds a reference to the round. The
+/// round tells the service that it is complete when its `search_ledger` is settled, or else when it is destroyed. Any
+/// thread may call it, but not while it holds the transport's mutex.
+class replica_transport::discovery_round : public std::enable_shared_from_this<discovery_round> {
+ public:
+  discovery_round(std::shared_ptr<replica_transport> transport, replication::describe question);
+  discovery_round(const discovery_round&) = delete;
+  discovery_round& operator=(const discovery_round&) = delete;
+  ~discovery_round();
+
+  void start(const std::vector<replication::replica_info>& known_replicas);
+
+  /// Passes the answer on to the service, unless it comes from another grid that the operator has not pointed this
+  /// replica at. In that case, the addresses that led there are forgotten.
+  void handle_answer(const pending_question& asked, replica_link& link, const replication::description& answer);
+  /// The peer refuses this replica's certificate, or this replica refuses the peer's.
+  void handle_rejection(const pending_question& asked, const std::string& reason);
+  /// The connection has ended before the answer came. It may have ended unnoticed while this process was suspended, so
+  /// the round asks once more.
+  void handle_closed(const pending_question& asked);
+
+ private:
+  using proxy = std::shared_ptr<Ice::ObjectPrx>;
+  using trail = replication::trail;
+
+  /// How this replica learned of a locator. The source decides whether this replica may connect without TLS to the
+  /// replicas that the locator names.
+  ///
+  /// A configured locator with TLS is trusted: the operator has chosen it, and its certificate proves its identity.
+  /// All other locators are untrusted. A replica whose internal endpoints all use TLS also insists on TLS for the
+  /// replicas that an untrusted locator names. Otherwise an impostor could lead a slave to a false master, by listening
+  /// at a client endpoint or at an address that a replica had before the grid used TLS.
+  enum class source {
+    configured,  ///< it is the default locator, or was found through the discovery plug-in
+    recorded,    ///< it belongs to a replica that this replica has met before
+    reported,    ///< another locator named it
+  };
+
+  void ask_known_replica(const replication::replica_info& known);
+  void ask_default_locator();
+  /// At each address of `locator`, looks up the replica that runs there, and then asks that replica to describe
+  /// itself. Unless `origin` is `reported`, also gets the other locators that `locator` knows, and asks them in the
+  /// same way. So the search finds the master through any running replica, even through a slave.
+  void ask_locator(const proxy& locator, source origin, const trail& way);
+  void ask_locator_at(const peer_address& address, const proxy& locator, source origin, const trail& way);
+  void handle_locator(std::size_t number, source origin, const trail& way, const attempt_outcome& outcome);
+  /// Asks the replica at these endpoints to describe itself, at most once a round. Returns its key.
+  std::string ask_replica(const proxy& internal, const trail& way);
+  void connect(const pending_question& question);
+  void send_question(pending_question question, const peer_contact& peer);
+  void give_up(const std::string& key, const unreached_peer& peer);
+
+  /// Keeps the round open during a request that the ledger does not list. `send` gets the callbacks for its success and
+  /// its failure.
+  template <typename Answer, typename Send>
+  void await(const Send& send, std::function<void(const Answer&)> use);
+  /// Changes the ledger under the mutex, and then completes the round if it is settled.
+  void update(const std::function<void()>& change);
+  /// These two need the mutex.
+  void report_rejections() const;
+  void complete();
+
+  [[nodiscard]] proxy decode(const catalog::encoded_proxy& encoded) const;
+  [[nodiscard]] std::set<std::string> client_hosts_of(const replication::self_description& replica) const;
+  /// Returns `other` without its insecure endpoints if all internal endpoints of this replica use TLS. Otherwise
+  /// returns `other` unchanged.
+  [[nodiscard]] proxy apply_tls_requirement(const proxy& other, source origin);
+  void forget_strangers();
+  /// Logs failures that only an operator can fix, such as a refused certificate.
+  void log_if_lasting(const failed_attempt& attempt);
+  /// Logs a failure unless this round or the previous one already had it. Rounds repeat until the search succeeds.
+  void log_once(event entry, const std::string& subject, const std::string& reason);
+
+  const std::shared_ptr<replica_transport> transport_;
+  const replication::describe question_;
+  const std::chrono::milliseconds timeout_;
+  const int timeout_ms_;
+
+  std::mutex mutex_;
+  search_ledger ledger_;
+  std::size_t awaited_{1};  ///< `start`, and the requests of `await`
+  bool is_complete_{false};
+  bool has_found_master_{false};
+  std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again
+};
+
+}  // namespace muster::ice

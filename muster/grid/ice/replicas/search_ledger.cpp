@@ -1,0 +1,153 @@
+#include "muster/grid/ice/replicas/search_ledger.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::ice {
+
+using replication::reach;
+
+std::optional<std::size_t> search_ledger::add_locator(const peer_address& address, bool is_configured,
+                                                      const trail& way) {
+  const auto is_same = [&](const locator_entry& known) {
+    return known.is_configured == is_configured && known.address.host == address.host &&
+           known.address.listed == address.listed;
+  };
+  if (std::ranges::any_of(locators_, is_same)) return std::nullopt;
+  if (locators_.size() < entries_max) {
+    locators_.push_back({address, is_configured, way});
+    return locators_.size() - 1;
+  }
+  if (way.is_listed) {
+    locators_.push_back(
+        {address, is_configured, way, std::nullopt, failure{address.text(), "there are too many addresses"}});
+  }
+  return std::nullopt;
+}
+
+bool search_ledger::add_replica(const std::string& key, const trail& way) {
+  if (replicas_.size() >= entries_max) return false;
+  const auto [found, is_new] = replicas_.try_emplace(key);
+  trail& known = found->second.way;
+  const bool is_newly_configured = way.is_configured && !std::exchange(known.is_configured, true);
+  known.is_listed |= way.is_listed;
+  for (const auto& replica : way.recorded) {
+    if (std::ranges::count(known.recorded, replica) == 0) known.recorded.push_back(replica);
+  }
+  const bool must_ask = is_new || (is_newly_configured && strangers_.erase(key) != 0);
+  if (must_ask) found->second.state = progress::asked;
+  return must_ask;
+}
+
+void search_ledger::handle_description(const std::string& key, std::set<std::string> client_hosts) {
+  replicas_[key].state = progress::answered;
+  replicas_[key].client_hosts = std::move(client_hosts);
+}
+
+void search_ledger::handle_machine(const std::string& key, const std::vector<std::string>& addresses) {
+  replicas_.at(key).machine_hosts = {addresses.begin(), addresses.end()};
+}
+
+void search_ledger::handle_replica_failure(const std::string& key, failure cause) {
+  auto& known = replicas_.at(key).failures;
+  known.insert(cause.is_rejection ? known.begin() : known.end(), std::move(cause));
+}
+
+void search_ledger::give_up(const std::string& key, const std::set<std::string>& dead_hosts) {
+  replicas_.at(key).state = progress::given_up;
+  dead_hosts_.insert(dead_hosts.begin(), dead_hosts.end());
+}
+
+bool search_ledger::is_alias(const locator_entry& silent) const {
+  const auto& address = silent.address;
+  return std::ranges::any_of(locators_, [&](const locator_entry& other) {
+    if (!other.replica || other.address.port != address.port || other.address.host == address.host) return false;
+    const auto found = replicas_.find(*other.replica);
+    if (found == replicas_.end() || found->second.state != progress::answered) return false;
+    // Debian maps a machine's own name to this address. A replica that listens only on loopback may well have been
+    // meant to join others.
+    if (*other.replica == own_key && !address.name.empty() && address.host == "127.0.1.1") {
+      return !other.address.host.starts_with("127.");
+    }
+    // An operator who lists two endpoints means two replicas, even if they are on one machine.
+    const bool has_same_name = other.address.listed == address.listed;
+    if (found->second.client_hosts.contains(address.host)) return has_same_name || !silent.way.is_listed;
+    // A second replica may be about to answer at another address of that machine.
+    const bool may_answer = !silent.failed && address.is_ipv6() == other.address.is_ipv6();
+    return has_same_name && !may_answer && found->second.machine_hosts.contains(address.host);
+  });
+}
+
+bool search_ledger::is_settled() const {
+  const auto is_awaited = [this](const locator_entry& locator) {
+    return !locator.replica && !locator.failed && !dead_hosts_.contains(locator.address.host) && !is_alias(locator);
+  };
+  return std::ranges::none_of(replicas_, [](const auto& entry) { return entry.second.state == progress::asked; }) &&
+         std::ranges::none_of(locators_, is_awaited);
+}
+
+std::vector<std::string> search_ledger::listed_addresses() const {
+  std::vector<std::string> out;
+  bool is_awaited = false;
+  for (const auto& locator : locators_) {
+    if (!locator.way.is_listed) continue;
+    out.push_back(locator.address.text());
+    is_awaited |= out.size() > 1 || locator.address.is_unresolved() || outcome_of(locator).outcome == reach::rejected;
+  }
+  if (!is_awaited) out.clear();
+  std::ranges::sort(out);  // DNS rotates its answers, and messages should not change with them
+  return out;
+}
+
+replication::contact search_ledger::outcome_of(const locator_entry& locator) const {
+  if (locator.replica) return outcome_of(*locator.replica);
+  if (locator.failed && locator.failed->is_rejection) {
+    return {.outcome = reach::rejected, .cause = locator.failed->cause};
+  }
+  if (is_alias(locator)) return {.outcome = reach::answered};
+  return {.outcome = reach::not_reached, .cause = locator.failed ? locator.failed->cause : ""};
+}
+
+replication::contact search_ledger::outcome_of(const std::string& key) const {
+  const auto found = replicas_.find(key);
+  if (found != replicas_.end() && found->second.state == progress::answered) return {.outcome = reach::answered};
+  if (found == replicas_.end() || found->second.failures.empty()) return {.outcome = reach::not_reached};
+  const auto& first = found->second.failures.front();
+  return {.outcome = first.is_rejection ? reach::rejected : reach::not_reached,
+          .cause = first.address + ": " + first.cause};
+}
+
+std::vector<replication::contact> search_ledger::contacts() const {
+  using kind = replication::contact::kind;
+  std::vector<replication::contact> out;
+  std::map<std::string, replication::contact> by_name;
+  // A known replica is asked at several addresses. A rejection counts most, because the answer at one of them may be
+  // another replica's.
+  const auto merge = [&](const trail& way, const replication::contact& found) {
+    for (const auto& known : way.recorded) {
+      auto& best = by_name.try_emplace(known.name, found).first->second;
+      if (found.outcome == reach::rejected || best.outcome == reach::not_reached) best = found;
+    }
+  };
+  for (const auto& locator : locators_) {
+    const auto found = outcome_of(locator);
+    if (locator.way.is_listed) out.push_back({kind::locator, locator.address.text(), found.outcome, found.cause});
+    if (found.outcome == reach::rejected) merge(locator.way, found);
+  }
+  for (const auto& [key, replica] : replicas_) merge(replica.way, outcome_of(key));
+  for (const auto& [name, found] : by_name) out.push_back({kind::replica, name, found.outcome, found.cause});
+  return out;
+}
+
+std::vector<search_ledger::failure> search_ledger::failures() const {
+  std::vector<failure> out;
+  for (const auto& locator : locators_) {
+    if (locator.failed && !is_alias(locator)) out.push_back(*locator.failed);
+  }
+  for (const auto& [key, replica] : replicas_) {
+    if (replica.state != progress::answered) out.insert(out.end(), replica.failures.begin(), replica.failures.end());
+  }
+  return out;
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/grid/ice/peers/peer_address.hpp"
+#include "muster/grid/replication/protocol/contacts.hpp"
+#include "muster/grid/replication/protocol/strangers.hpp"
+
+namespace muster::ice {
+
+/// Records what one search for replicas has asked and heard, and merges addresses by the replica that has answered.
+/// It is a core without I/O.
+///
+/// A search asks each address of a locator which replica runs there, and then asks that replica to describe itself. A
+/// replica's *key* is the text of its internal endpoints.
+class search_ledger {
+ public:
+  using trail = replication::trail;
+  /// The key of the replica that searches.
+  static inline const std::string own_key{};
+  /// Far more than a grid has. This limits the work that a malicious answer can cause.
+  static constexpr std::size_t entries_max = 1024;
+
+  struct failure {
+    std::string address;
+    std::string cause;
+    bool is_rejection{false};
+  };
+
+  /// Returns a number for the address if it should be asked. Only a configured locator can be trusted, so an address is
+  /// asked once as such and once for all other reasons.
+  [[nodiscard]] std::optional<std::size_t> add_locator(const peer_address& address, bool is_configured,
+                                                       const trail& way);
+  void handle_locator_answer(std::size_t locator, const std::string& key) { locators_.at(locator).replica = key; }
+  void handle_locator_failure(std::size_t locator, failure cause) { locators_.at(locator).failed = std::move(cause); }
+
+  /// Returns whether the replica should be asked. A stranger is asked again once a configured locator has named it.
+  [[nodiscard]] bool add_replica(const std::string& key, const trail& way);
+  [[nodiscard]] const trail& trail_of(const std::string& key) const { return replicas_.at(key).way; }
+  /// `client_hosts` are those of the replica's published client endpoints.
+  void handle_description(const std::string& key, std::set<std::string> client_hosts);
+  /// The addresses of all interfaces of the replica's machine.
+  void handle_machine(const std::string& key, const std::vector<std::string>& addresses);
+  void handle_stranger(const std::string& key, const uuid& database) { strangers_[key] = database; }
+  /// One address has failed. The replica may still answer at another.
+  void handle_replica_failure(const std::string& key, failure cause);
+  /// The replica will not answer. If it is known to be down, the search does not wait for its `dead_hosts` either.
+  void give_up(const std::string& key, const std::set<std::string>& dead_hosts = {});
+
+  /// Whether no answer is outstanding that could tell of another replica.
+  [[nodiscard]] bool is_settled() const;
+  /// The addresses of the default locator. A single one may stand for any number of replicas, as that of a load
+  /// balancer does, so the result is empty unless that one has rejected the search or is an unresolved name.
+  [[nodiscard]] std::vector<std::string> listed_addresses() const;
+  /// The outcome so far for each address of the default locator, and for each known replica.
+  [[nodiscard]] std::vector<replication::contact> contacts() const;
+  /// Leaves out the addresses of the replicas that have answered elsewhere.
+  [[nodiscard]] std::vector<failure> failures() const;
+  /// The databases of the replicas of other grids, by key.
+  [[nodiscard]] const std::map<std::string, uuid>& strangers() const noexcept { return strangers_; }
+
+ private:
+  struct locator_entry {
+    peer_address address;
+    bool is_configured{false};
+    trail way{};
+    std::optional<std::string> replica{};
+    std::optional<failure> failed{};
+  };
+  enum class progress : std::uint8_t { asked, answered, given_up };
+  struct replica_entry {
+    trail way;
+    progress state{progress::asked};
+    std::vector<failure> failures;
+    std::set<std::string> client_hosts;
+    std::set<std::string> machine_hosts;
+  };
+
+  /// Whether the address belongs to a replica that has answered at another one.
+  [[nodiscard]] bool is_alias(const locator_entry& silent) const;
+  /// These leave the peer's name empty.
+  [[nodiscard]] replication::contact outcome_of(const locator_entry& locator) const;
+  [[nodiscard]] replication::contact outcome_of(const std::string& key) const;
+
+  std::vector<locator_entry> locators_;
+  std::map<std::string, replica_entry> replicas_;
+  std::map<std::string, uuid> strangers_;
+  std::set<std::string> dead_hosts_;
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/replication/protocol/messages.hpp"
+
+namespace muster::replication {
+
+/// How a search has ended for one peer.
+enum class reach : std::uint8_t {
+  answered,
+  rejected,     ///< the peer runs, but one side does not accept the other, for example because of its certificate
+  not_reached,  ///< the peer is down or partitioned
+};
+
+struct contact {
+  enum class kind : std::uint8_t {
+    locator,  ///< `peer` is an address of the configured locator
+    replica,  ///< `peer` is the name of a known replica
+  };
+
+  kind known_as{kind::locator};
+  std::string peer{};
+  reach outcome{reach::answered};
+  std::string cause{};
+
+  friend bool operator==(const contact&, const contact&) = default;
+};
+
+/// Knows which addresses the configured locator has, and which peers have rejected the latest search.
+class contact_book {
+ public:
+  /// See `options::locators`.
+  explicit contact_book(std::vector<std::string> configured);
+
+  /// The search of this round has resolved the configured locator to these addresses.
+  void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
+  void handle_contact(const contact& latest, std::uint64_t round);
+
+  /// The addresses that must answer before an empty replica creates a grid.
+  [[nodiscard]] const std::vector<std::string>& locators() const noexcept { return locators_; }
+
+  /// Fails if the replica at an address of the configured locator has rejected the search.
+  [[nodiscard]] result<void> check_locators() const;
+  /// Fails if a `known` replica has rejected the search. Unlike one that is down, it could be asked for its data.
+  [[nodiscard]] result<void> check_replicas(const std::vector<replica_info>& known,
+                                            const std::vector<self_description>& answers) const;
+
+ private:
+  std::vector<std::string> locators_;
+  const bool awaits_locators_;
+  std::uint64_t locators_round_{0};
+  std::uint64_t rejections_round_{0};
+  std::vector<contact> rejections_;  ///< the latest comes last
+};
+
+}  // namespace muster::replication
