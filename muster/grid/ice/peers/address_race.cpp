@@ -27,7 +27,8 @@ Ice::EndpointSeq usable_endpoints_of(const peer_request& request) {
   if (!request.question && proxy.ice_getEndpointSelection() == Ice::EndpointSelectionType::Random) {
     std::ranges::shuffle(out, os::seeded_prng());
   }
-  std::ranges::stable_partition(out, [&](const auto& one) { return is_secure(one) == proxy.ice_isPreferSecure(); });
+  std::stable_partition(out.begin(), out.end(),
+                        [&](const auto& one) { return is_secure(one) == proxy.ice_isPreferSecure(); });
   return out;
 }
 

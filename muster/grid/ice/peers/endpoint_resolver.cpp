@@ -50,7 +50,8 @@ void endpoint_resolver::remember(const std::string& name, std::vector<std::strin
     return properties_->getPropertyAsIntWithDefault(is_ipv6_host(host) ? "Ice.IPv6" : "Ice.IPv4", 1) <= 0;
   });
   const bool prefers_ipv6 = properties_->getPropertyAsInt("Ice.PreferIPv6Address") > 0;
-  std::ranges::stable_partition(hosts, [=](const std::string& host) { return is_ipv6_host(host) == prefers_ipv6; });
+  std::stable_partition(hosts.begin(), hosts.end(),
+                        [=](const std::string& host) { return is_ipv6_host(host) == prefers_ipv6; });
   if (last_hosts_.size() >= remembered_names_max) last_hosts_.clear();
   last_hosts_[name] = std::move(hosts);
 }

@@ -244,7 +244,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     masters_first.insert(is_serving_master(other) ? masters_first.begin() : masters_first.end(), &other);
   }
   // An old master yields to a successor that is starting, but would refuse to start because of that one's slave.
-  std::ranges::stable_partition(masters_first, [&](const self_description* other) {
+  std::stable_partition(masters_first.begin(), masters_first.end(), [&](const self_description* other) {
     return is_serving_master(*other) ||
            (is_starting_master(*other) && compare(self.history, other->history).is_successor());
   });
