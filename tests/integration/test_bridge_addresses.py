@@ -23,6 +23,10 @@ class ThreeReplicasTest(HostsTest):
         self.add_application(self.newer, "kept")
         self.master.kill()
 
+    def promote(self, replica, *options, status=0):
+        """Asks that replica's own locator. Without a master, the others list it only after their next search."""
+        return self.stale.muster("replicas", "promote", replica.name, *options, status=status, at=replica)
+
     def assert_start_as_master_is_refused(self, words):
         self.stale.replica_name = "Master"
         log_size = len(self.stale.log())
@@ -38,8 +42,8 @@ class BridgesTest(ThreeReplicasTest):
         for _ in range(3):
             self.assert_start_as_master_is_refused("slave 'newer' holds")
         self.stale.start(wait=False).wait_accepting()
-        self.assertIn("slave 'newer' holds", self.stale.muster("replicas", "promote", "stale", status=1))
-        self.stale.muster("replicas", "promote", "newer")
+        self.assertIn("slave 'newer' holds", self.promote(self.stale, status=1))
+        self.promote(self.newer)
         self.stale.wait_serving()
         self.master.start().wait_phase("active")
         self.assertIn("kept", self.master.muster("app", "list"))
@@ -79,6 +83,8 @@ class RejectionTest(ThreeReplicasTest):
     def setUp(self):
         super().setUp()
         self.grid.protocol = "ssl"
+        # On a busy machine, the handshakes of a sanitized build take longer than the default.
+        self.grid.properties["Muster.Registry.DiscoveryTimeout"] = 6000
         self.authority = Authority(self.grid.directory, "grid")
         for replica in self.add_replicas("Master", "stale", "newer"):
             replica.properties = self.authority.issue(replica.name)
@@ -91,8 +97,8 @@ class RejectionTest(ThreeReplicasTest):
         self.assert_start_as_master_is_refused("replica 'newer' runs and may have newer data")
         self.master.start().kill()  # a restart needs no --force
         self.stale.start(wait=False).wait_accepting()
-        self.assertIn("replica 'newer' runs", self.stale.muster("replicas", "promote", "stale", status=1))
-        self.stale.muster("replicas", "promote", "stale", "--force")
+        self.assertIn("replica 'newer' runs", self.promote(self.stale, status=1))
+        self.promote(self.stale, "--force")
 
     def test_a_stale_slave_whose_own_certificate_is_rejected_does_not_become_master(self):
         self.lose_master_after_a_change()

@@ -31,10 +31,12 @@ class HostReplica(MachineReplica):
     def endpoint(self, port):
         return f"{self.protocol} -p {port}"
 
-    def muster(self, *words, status=0):
+    def muster(self, *words, status=0, at=None):
+        """Runs a command on this host. With `at`, its locator names only that replica."""
+        locator = (f"IceGrid/Locator:{at.client_endpoint} -h {at.machine.name}.test" if at
+                   else self.configuration()["Ice.Default.Locator"])
         options = [f"--{name}={value}" for name, value in self.configuration().items() if name.startswith("IceSSL.")]
-        return run_on(self.machine, MUSTER, *words, "--locator", self.configuration()["Ice.Default.Locator"], *options,
-                      statuses=(status,))
+        return run_on(self.machine, MUSTER, *words, "--locator", locator, *options, statuses=(status,))
 
 
 class HostDaemon(Member):
