@@ -198,6 +198,22 @@ std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std
                      host.find(':') == host.npos ? host : '"' + host + '"', port);
 }
 
+/// Without this, anybody could register an adapter.
+void restrict_server_endpoints(const config::property_map& given, config::property_map& out) {
+  const std::string adapter_rule = "IceSSL.TrustOnly.Server.IceGrid.Registry.Server";
+  // Only a rule of IceSSL combines with the operator's own rules, and leaves a plug-in's certificate verifier in place.
+  const bool has_own_rules = std::ranges::any_of(given, [&](const auto& property) {
+    const std::string& name = property.first;
+    return name == "IceSSL.TrustOnly" || name == "IceSSL.TrustOnly.Server" || name == adapter_rule ||
+           name == "IceSSL.CertVerifier" || (name.starts_with("Ice.Plugin.") && name != "Ice.Plugin.IceSSL");
+  });
+  if (has_own_rules) {
+    out[adapter_rule] = "OU=server;OU=agent";
+  } else {
+    out["Muster.Registry.Server.RequireRole"] = "1";
+  }
+}
+
 void add_server_properties(const agent_plan& plan, const config::property_map& given, config::property_map& out) {
   const auto& options = plan.options;
   out.insert({
@@ -223,8 +239,7 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
     out["Muster.Registry.Arbiter"] = "etcd";
     out["Muster.Registry.Arbiter.Endpoints"] = fmt::format("{}", fmt::join(options.etcd, ","));
   }
-  // Otherwise anybody could register an adapter.
-  if (!options.tls.empty()) out["IceSSL.TrustOnly.Server.IceGrid.Registry.Server"] = "OU=server;OU=agent";
+  if (!options.tls.empty()) restrict_server_endpoints(given, out);
 }
 
 std::string headline_of(const config::node_settings& settings, first_contact contact) {

@@ -7,6 +7,7 @@
 #include "apps/daemons/console_pages.hpp"
 #include "muster/arbiter/connect.hpp"
 #include "muster/base/json_output.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::apps {
 namespace {

@@ -24,7 +24,8 @@ namespace {
 constexpr std::string_view trial_passed = "the configuration is valid for ";
 
 /// Fails if the installed program would not start, or could not read the stored data.
-result<void> examine_successor(const daemon_description& description, const os::own_program& program) {
+result<void> examine_successor(const daemon_description& description, const os::own_program& program,
+                               const lifetime& running) {
   using question = os::own_program::question;
   if (!description.check_configuration) return fail(errc::unsupported, "only a node can be reloaded");
   const auto version = program.ask(question::version);
@@ -36,7 +37,7 @@ result<void> examine_successor(const daemon_description& description, const os::
     return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
                 *version);
   }
-  auto verdict = program.ask(question::configuration);
+  auto verdict = program.ask(question::configuration, running.has_unusable_certificate());
   if (!verdict) return fail(verdict.error());
   if (verdict->starts_with(trial_passed)) {
     const auto next_name = verdict->substr(trial_passed.size());
@@ -88,7 +89,8 @@ int serve(const daemon_description& description, const os::own_program& program,
   std::atomic<bool> wants_stop{false};
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
     if (signal == SIGHUP && survives_hangup) return process_lifetime.hang_up();
-    if (const auto fit = signal == SIGUSR2 ? examine_successor(description, program) : result<void>{}; !fit) {
+    const auto fit = signal == SIGUSR2 ? examine_successor(description, program, process_lifetime) : result<void>{};
+    if (!fit) {
       log.write(event{severity::error, "reload_refused"}.with("message", fit.error().message));
       return os::notify_status(service_status(description, "was refused: " + fit.error().message));
     }

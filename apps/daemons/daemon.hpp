@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -33,6 +34,9 @@ class lifetime {
   /// Sets what SIGHUP does; `handler` must not block. A signal that has come without a handler is passed to it at once.
   void on_hangup(std::function<void()> handler);
   void hang_up();
+  /// A reload to an unusable certificate is rejected, unless the running daemon has one already.
+  void set_has_unusable_certificate(bool has_one) noexcept { has_unusable_certificate_ = has_one; }
+  [[nodiscard]] bool has_unusable_certificate() const noexcept { return has_unusable_certificate_; }
 
   /// Blocks until `end` is called, and returns the reason.
   [[nodiscard]] std::string wait();
@@ -47,6 +51,7 @@ class lifetime {
   std::optional<std::string> end_reason_;
   std::function<void()> on_hangup_;
   bool has_missed_hangup_{false};
+  std::atomic<bool> has_unusable_certificate_{false};
 };
 
 /// The daemon that `run_daemon` runs: a registry replica or a node. Only the main thread calls its functions.

@@ -129,7 +129,7 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
                         const std::shared_ptr<Ice::LocatorPrx>& collocated_locator, ice::server_calls::accounts users,
-                        ice::own_certificate certificate) {
+                        std::function<std::string()> certificate_warning) {
   using grid_node::node;
   const auto endpoints = config::parse_endpoints(settings_.endpoints);
   const bool requires_tls =
@@ -147,9 +147,9 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   if (collocated_locator) add_collocated_locator(collocated_locator);
   add_known_locators(communicator);
   calls_.emplace(communicator, std::move(users));
-  condition_.emplace(
-      probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()}, std::move(certificate)},
-      input_callback(&node::handle_condition));
+  condition_.emplace(probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()},
+                                                       std::move(certificate_warning)},
+                     input_callback(&node::handle_condition));
   strand_.post([this, options = core_options(communicator)] {
     core_.emplace(options, host_->found_servers(), random_, strand_.now());
     for (auto& input : std::exchange(early_inputs_, {})) input();

@@ -39,7 +39,7 @@ class node_driver {
   /// The communicator must have a default locator. Without a local one, the node's servers get that too.
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
-             ice::server_calls::accounts users, ice::own_certificate certificate);
+             ice::server_calls::accounts users, std::function<std::string()> certificate_warning);
   /// The functions are called on the strand, and must not block.
   struct agent_inputs {
     std::function<void(node_protocol::session_event)> session;

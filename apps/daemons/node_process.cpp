@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "apps/common/application_file.hpp"
+#include "apps/daemons/daemon_certificate.hpp"
 #include "apps/daemons/port_check.hpp"
 #include "muster/grid/agent/definition_folder.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
+#include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
@@ -21,7 +23,6 @@
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
-#include "muster/net/tls_files.hpp"
 
 namespace muster::apps {
 namespace {
@@ -67,6 +68,8 @@ node_process::node_process(config::node_settings settings, config::property_map 
       deploy_{std::move(deploy)},
       inspector_{log},
       lifetime_{process_lifetime},
+      // A collocated replica logs the warnings itself.
+      certificate_{properties_, certificate_needs_of(settings_, properties_), settings_.registry ? nullptr : &log_},
       driver_{settings_, inspector_, process_lifetime} {}
 
 node_process::~node_process() {
@@ -98,9 +101,10 @@ result<void> node_process::check() {
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
     return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
   }
-  // The new process would start with such a certificate, but no replica would take its connections.
-  if (auto* tls = ice::tls_context_of(communicator_); tls != nullptr && ice::requires_roles(*communicator_)) {
-    if (auto trusted = net::check_as_peer(tls); !trusted) return trusted;
+  // If the certificate is unusable already, a reload loses nothing, and an upgrade must still be possible.
+  if (const auto status = certificate_.status();
+      !status.is_usable() && !os::own_program::has_parent_unusable_certificate()) {
+    return fail(error{errc::invalid_argument, status.message});
   }
   if (auto usable = check_ports(settings_, properties_); !usable) return usable;
   if (auto readable = check_stored_data(settings_); !readable) {
@@ -153,6 +157,7 @@ result<void> node_process::open_communicator() {
   auto communicator = ice::make_communicator(settings_, *own_properties, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
+  certificate_.use(ice::tls_context_of(communicator_));
   // The inspector answers administrators' requests to read a file or to call an admin facet. It wraps the log, so that
   // events also appear in the facet `Logger`.
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
@@ -217,7 +222,14 @@ result<void> node_process::read_accounts() {
   return {};
 }
 
+std::string node_process::check_certificate() {
+  const auto status = certificate_.status();
+  lifetime_.set_has_unusable_certificate(!status.is_usable());
+  return to_warning(status);
+}
+
 void node_process::start() {
+  check_certificate();  // the driver repeats this, but it may start late
   if (registry_) {
     registry_->start();
     // An agent must report to the other replicas, even if its own cannot serve without a master.
@@ -233,10 +245,6 @@ void node_process::start() {
     const auto locator = use_collocated_locator();
     starts_first ? driver_.add_collocated_locator(locator) : start_driver(locator);
   } else {
-    // A collocated registry logs this warning itself.
-    if (const auto message = ice::own_certificate{properties_}.warning()) {
-      log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
-    }
     start_driver(/*collocated_locator=*/nullptr);
   }
   // After a timeout, report ready anyway, unless the daemon is shutting down. Then keep waiting for the servers.
@@ -252,7 +260,7 @@ void node_process::start() {
 }
 
 void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator) {
-  driver_.start(communicator_, collocated_locator, std::move(users_), ice::own_certificate{properties_});
+  driver_.start(communicator_, collocated_locator, std::move(users_), [this] { return check_certificate(); });
   if (locator_) start_local_locator();
   const auto locator = communicator_->getDefaultLocator();
   const auto endpoints = locator->ice_getEndpoints();

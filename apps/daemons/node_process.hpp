@@ -52,6 +52,8 @@ class node_process final : public daemon_process {
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
   /// A script may use the token as soon as the daemon is ready. The wait is bounded.
   void await_first_token();
+  /// Returns the warning about the certificate, if any. Any thread may call it.
+  std::string check_certificate();
   void greet();
   void print_ready_lines();
   void notify_ready();
@@ -62,6 +64,7 @@ class node_process final : public daemon_process {
   inspector inspector_;
   event_log& log_{inspector_.log()};
   lifetime& lifetime_;
+  net::own_certificate certificate_;
   std::function<void()> on_ready_;
   std::function<void()> on_address_lost_;
   bool has_printed_ready_{false};

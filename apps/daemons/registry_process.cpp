@@ -55,18 +55,8 @@ os::health to_health(const registry::published_state& state, bool is_open, const
           .term = state.term.number,
           .serial = state.serial.value(),
           .trouble = state.trouble,
-          .problems = state.problems.size()};
-}
-
-/// Whether one of the replica's object adapters, or its way to the master, has an endpoint with TLS.
-bool ice_uses_tls(const config::property_map& properties) {
-  const auto listens_with_tls = [&](const auto& property) {
-    return property.first.ends_with(".Endpoints") &&
-           std::ranges::any_of(config::resolved_endpoints(properties, property.second),
-                               &config::endpoint_text::is_encrypted);
-  };
-  return std::ranges::any_of(properties, listens_with_tls) ||
-         ice::has_secure_endpoint(config::value_of(properties, "Ice.Default.Locator"));
+          .problems = state.problems.size(),
+          .waiting = waiting_reason(state, is_open)};
 }
 
 front_end::password_verifier to_password_verifier(const std::shared_ptr<ice::permissions_verifier>& verifier) {
@@ -148,7 +138,8 @@ result<void> replica_setup::apply() {
   } catch (const Ice::LocalException&) {
     return fail(errc::invalid_argument, "Muster.Registry.IceGrid.Locator: {}", ice::to_text(std::current_exception()));
   }
-  certificate = ice::own_certificate{properties};
+  certificate.use(ice::tls_context_of(communicator));
+  if (settings.server_endpoints_require_role) ice::require_role_at(communicator, "IceGrid.Registry.Server");
   const auto warning = config::check_tls_endpoints(properties);
   if (!warning) return fail(warning.error());
   tls_warning = *warning;
@@ -432,7 +423,7 @@ result<void> replica_front_ends::open_http(os::http_routes pages) {
 result<void> replica_front_ends::renew_https_certificate(const net::tls_context& renewed) {
   if (auto replaced = http_->replace_certificate(renewed.get()); !replaced) return replaced;
   // IceSSL keeps the certificate that it read at the start. If Ice uses that one, its expiry still needs a warning.
-  if (!ice_uses_tls(setup_.properties)) setup_.certificate.replace(net::certificate_text(renewed));
+  if (!ice_uses_tls(setup_.properties)) setup_.certificate.use(renewed.get());
   return {};
 }
 
@@ -489,9 +480,6 @@ void registry_process::start() {
   for (const auto& warning : setup_.warnings) {
     setup_.log.write(event{severity::warning, "configuration_warning"}.with("message", warning));
   }
-  if (const auto message = setup_.certificate.warning()) {
-    setup_.log.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
-  }
   if (has_lost_database()) {
     setup_.log.write(event{severity::error, "database_awaited"}.with("message", core_->service().current()->trouble));
   }
@@ -502,10 +490,11 @@ void registry_process::start() {
   condition_.emplace(
       probes::condition_watch::subjects{
           {storage_->directory.path()},
-          setup_.certificate,
+          [this] { return to_warning(setup_.certificate.status()); },
           [this] { return map_warning(); },
           [this] { setup_.metrics.last_backup_seconds.set(os::time_of_last_backup(storage_->directory.path())); }},
       std::bind_front(&registry::service::set_condition, &service));
+  waits_.emplace([this] { return health().waiting; }, setup_.log);
   address_.emplace(core_->host().endpoints().published.internal,
                    probes::address_watch::ports{std::bind_front(&replica_core::publish_current_addresses, &*core_),
                                                 std::bind_front(&registry::service::set_lost_address, &service)});
@@ -542,12 +531,13 @@ os::http_routes registry_process::pages() {
 
 os::health registry_process::health() const {
   auto out = to_health(*core_->service().current(), core_->host().is_open(), setup_.settings.replica_name);
-  const auto certificate_warning = setup_.certificate.warning();
-  if (certificate_warning && config::has_only_tls(setup_.properties, setup_.settings.endpoints.client)) {
+  const auto certificate = setup_.certificate.status();
+  if (certificate.found == cluster::certificate_status::verdict::lapsed &&
+      config::has_only_tls(setup_.properties, setup_.settings.endpoints.client)) {
     out.is_serving = false;
   }
   if (out.trouble.empty() && setup_.bridge && !core_->host().is_open()) out.trouble = setup_.bridge->trouble();
-  if (out.trouble.empty()) out.trouble = certificate_warning.value_or(setup_.tls_warning);
+  if (out.trouble.empty()) out.trouble = certificate.is_usable() ? setup_.tls_warning : certificate.message;
   return out;
 }
 

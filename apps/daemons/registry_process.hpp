@@ -9,7 +9,9 @@
 
 #include "apps/daemons/cluster_door.hpp"
 #include "apps/daemons/daemon.hpp"
+#include "apps/daemons/daemon_certificate.hpp"
 #include "apps/daemons/inspector.hpp"
+#include "apps/daemons/replica_waits.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/crypt_password_worker.hpp"
 #include "muster/grid/daemon/http/http_health.hpp"
@@ -33,6 +35,7 @@
 #include "muster/grid/replication/store/data_directory.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
+#include "muster/net/own_certificate.hpp"
 #include "muster/net/tls_files.hpp"
 #include "muster/os/strand.hpp"
 
@@ -62,7 +65,7 @@ struct replica_setup {
   inspector inspections;  ///< lets administrators read this replica's log, files and Ice admin facets
   event_log& log{inspections.log()};
   metrics::registry_metrics metrics{};
-  ice::own_certificate certificate{};
+  net::own_certificate certificate{properties, certificate_needs_of(settings, properties), &log};
   std::string tls_warning{};
   std::vector<std::string> warnings{};  ///< logged when the replica starts
   ice::registry_host_options host_options{};
@@ -228,6 +231,7 @@ class registry_process final : public daemon_process {
   std::optional<probes::stall_thread> stall_;
   std::optional<probes::condition_watch> condition_;
   std::optional<probes::address_watch> address_;
+  std::optional<wait_log> waits_;
   std::optional<replica_front_ends> front_ends_;
   std::unique_ptr<ice::import_keeper> import_;
 };

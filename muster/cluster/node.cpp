@@ -11,6 +11,7 @@
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/guests/guest_actor.hpp"
+#include "muster/cluster/join_guard.hpp"
 #include "muster/cluster/node_actor.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_state.hpp"
@@ -79,6 +80,13 @@ std::string_view node::why_not_ready() const {
   // A guest that has lost the cluster stays ready, because all other guests have probably lost it too.
   if (snapshot->view == view_state::gathering && !is_guest()) return readiness::phrase_of(readiness::need::listings);
   return current->readiness->obstacle();
+}
+
+std::string node::join_obstacle() const {
+  const auto current = state();
+  const auto kernel = current->kernel.lock();
+  if (!current->join_guard || !kernel || members()->phase != phase::joining) return {};
+  return current->join_guard->obstacle(kernel->executor().now());
 }
 
 void node::set_ready() const {
@@ -215,6 +223,8 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   if (!is_rejoin && options.holds_readiness) state->readiness->await(readiness::need::program);
   if (!ended_node && dependencies.arbiter && !options.guest) state->readiness->await(readiness::need::arbiter);
   state->configure(system, options, dependencies.codecs);
+  state->join_guard = dependencies.join_guard;
+  if (state->join_guard) state->join_guard->begin_joining(options.membership.join_retry_min, system.now());
   if (options.guest) return guests::start_guest(system, std::move(options), dependencies, state, *incoming);
   state->shared_transport = state->transport = dependencies.over;
   state->gateway = std::make_shared<guests::gateway>(system, options, state);

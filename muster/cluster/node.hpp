@@ -21,6 +21,7 @@
 namespace muster::cluster {
 
 class inbound_codecs;
+class join_guard;
 class node_core;
 class readiness;
 class registrations;
@@ -56,6 +57,8 @@ class node {
   /// Empty if the node can work: it has joined and serves, has the registrations, has reached its arbiter once, and has
   /// not begun to leave. Otherwise a phrase such as "it is leaving".
   [[nodiscard]] std::string_view why_not_ready() const;
+  /// If a certificate keeps this node from joining: the node at fault, and the remedy. Otherwise empty.
+  [[nodiscard]] std::string join_obstacle() const;
   /// Ends the wait of the option `holds_readiness`.
   void set_ready() const;
   /// Internal.
@@ -114,6 +117,7 @@ struct attachment {
   std::function<result<std::shared_ptr<transport>>()> make_transport{};
   /// The record that decides which nodes run singletons and entities; may be null.
   std::shared_ptr<muster::arbiter::port> arbiter{};
+  std::shared_ptr<cluster::join_guard> join_guard{};  ///< the transports report to it; null without TLS
 };
 
 /// Makes the system a node of a cluster and starts joining. Sets the system's node name and incarnation, and lets its

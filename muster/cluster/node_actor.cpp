@@ -13,6 +13,7 @@
 #include "muster/actor/settling.hpp"
 #include "muster/cluster/guests/gateway.hpp"
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/join_guard.hpp"
 #include "muster/cluster/lost_messages.hpp"
 #include "muster/cluster/path_messages.hpp"
 
@@ -71,6 +72,7 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
 
 void node_actor::on_start(context& self) {
   exchange_.links().start(self.self());
+  if (join_guard_ != nullptr) core_->set_may_form_cluster(false);  // until the first message consults the guard
   poll_core(self);
 }
 
@@ -82,6 +84,7 @@ void node_actor::handle(context& self, node_input::adopt_listeners&) {
 }
 
 void node_actor::receive(context& self, node_message message) {
+  if (join_guard_ != nullptr) consult_join_guard(self);
   // `handle_urgent` may call user code, so skip it while this actor runs inside `tell`, on the sender's thread. No
   // urgent input is missed: a `wake_up` message follows it, and this actor handles that message on a thread of the
   // pool.
@@ -117,6 +120,16 @@ void node_actor::on_stop(context& self) {
   std::ranges::copy(tenant_group_.tenants(), std::back_inserter(inherited_.tenants));
   state_->listeners.with([&](node_listeners& listeners) { listeners = std::move(inherited_); });
   stop_transport(self);
+}
+
+void node_actor::consult_join_guard(context& self) {
+  if (core_->phase() != phase::joining) return std::exchange(join_guard_, nullptr)->end_joining();
+  core_->set_may_form_cluster(join_guard_->may_form_cluster(self.now()));
+  const auto obstacle = join_guard_->obstacle(self.now());
+  if (std::exchange(logged_join_obstacle_, obstacle) == obstacle || obstacle.empty()) return;
+  self.write(event{severity::warning, "join_blocked"}
+                 .with("node", core_->self().name)
+                 .with("message", "this node forms no cluster of its own, because " + obstacle));
 }
 
 // --- urgent inputs ---

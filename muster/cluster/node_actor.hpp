@@ -111,6 +111,8 @@ class node_actor final : public actor<node_message>, private registrations {
   /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.
   void report_dropped_frames(context& self);
   void arm_timer(context& self);
+  /// Tells a joining core whether it may form a cluster, and logs each new reason against that.
+  void consult_join_guard(context& self);
 
   // The interface `registrations`.
   [[nodiscard]] actor_node self() const override { return core_->self(); }
@@ -135,6 +137,8 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::shared_ptr<arbiter::port> arbiter_;  // may be null
   tenant_group tenant_group_;                     // the actors that run singletons and entities
   exchange exchange_;
+  join_guard* join_guard_{state_->join_guard.get()};  // null without TLS, and once the node has joined
+  std::string logged_join_obstacle_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
   std::vector<std::shared_ptr<registration_observer>> new_observers_;  // `poll_core` moves them to `observers_`

@@ -179,6 +179,10 @@ void node_core::handle_connection_accepted(std::string_view address, instant now
   if (phase_ != phase::ended) participant_->handle_connection_accepted(address, now);
 }
 
+void node_core::set_may_form_cluster(bool is_allowed) {
+  if (phase_ != phase::ended) participant_->set_may_form_cluster(is_allowed);
+}
+
 void node_core::handle_frame_lost(std::string_view address, byte_view frame) {
   const auto decoded = decode_frame(frame);
   const auto envelope = decoded ? decode_actor_envelope(decoded->payload) : fail(decoded.error());

@@ -69,6 +69,8 @@ class node_core {
   void handle_connection_lost(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address, instant now);
   void handle_connection_accepted(std::string_view address, instant now);
+  /// See `membership::participant::set_may_form_cluster`.
+  void set_may_form_cluster(bool is_allowed);
   /// An outgoing frame was never sent. An actor's message in it becomes a dead letter.
   void handle_frame_lost(std::string_view address, byte_view frame);
 

@@ -5,6 +5,7 @@
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/actor_metrics.hpp"
 #include "muster/cluster/guests/gateway.hpp"
+#include "muster/cluster/join_guard.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/peer_link.hpp"
@@ -22,6 +23,14 @@ void write_members(metrics_text& out, const member_snapshot& snapshot) {
       .sample(R"(state="unreachable")", count([](const member& m) { return !m.is_reachable; }));
   out.begin("serves", "1 if this node has joined and serves, otherwise 0.")
       .sample({}, snapshot.serves && snapshot.phase == phase::joined ? 1U : 0U);
+}
+
+void write_certificate(metrics_text& out, const certificate_status& status) {
+  out.begin("certificate_expiry_timestamp_seconds", "When the first certificate of this node's chain expires.")
+      .sample({}, static_cast<std::uint64_t>(std::max<std::int64_t>(status.expires_s, 0)));
+  out.begin("certificate_problem", "1 if this node's certificate chain has this problem, otherwise 0.")
+      .sample(R"(kind="expiring")", status.found == certificate_status::verdict::expiring ? 1U : 0U)
+      .sample(R"(kind="unusable")", status.is_usable() ? 0U : 1U);
 }
 
 void write_tenants(metrics_text& out, std::vector<tenant_figures> tenants) {
@@ -48,6 +57,7 @@ std::string node::metrics() const {
   const auto current = state();
   metrics_text out;
   write_members(out, *members());
+  if (current->join_guard) write_certificate(out, current->join_guard->own_certificate());
   const auto guests = current->gateway ? current->gateway->figures() : guests::gateway_figures{};
   out.begin("guests", "The guests that are connected to this member.").sample({}, guests.connected);
   out.begin("guests_max", "How many guests may be connected to this member.").sample({}, guests.limit);

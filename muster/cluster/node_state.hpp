@@ -26,6 +26,7 @@
 namespace muster::cluster {
 
 class inbound_codecs;
+class join_guard;
 class node;
 namespace guests {
 class gateway;
@@ -79,7 +80,8 @@ struct node_state {
   std::atomic<std::size_t> former_size{0};
   std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown
   std::atomic<bool> was_asked_to_leave{false};
-  std::shared_ptr<cluster::readiness> readiness;  ///< shared with the earlier nodes of this actor system
+  std::shared_ptr<cluster::readiness> readiness;    ///< shared with the earlier nodes of this actor system
+  std::shared_ptr<cluster::join_guard> join_guard;  ///< null without TLS
   /// Null unless the links of this state lead from a member to the other members.
   std::shared_ptr<guests::gateway> gateway;
 

@@ -26,6 +26,8 @@ void participant::handle_connection_refused(std::string_view address, instant no
   protocol_->handle_connection_refused(address, now);
 }
 
+void participant::set_may_form_cluster(bool is_allowed) noexcept { protocol_->set_may_form_cluster(is_allowed); }
+
 void participant::handle_connection_accepted(std::string_view address, instant now) {
   protocol_->handle_connection_accepted(address, now);
 }

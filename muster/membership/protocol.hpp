@@ -41,6 +41,7 @@ class participant::protocol {
   void handle_message(byte_view content, std::string_view authenticated_name, instant now);
   void handle_connection_lost(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address, instant now);
+  void set_may_form_cluster(bool is_allowed) noexcept { may_form_cluster_ = is_allowed; }
   void handle_connection_accepted(std::string_view address, instant now);
   void handle_leave(instant now);
   void handle_tick(instant now);
@@ -342,6 +343,7 @@ class participant::protocol {
   std::vector<seed> seeds_;
   join_retry join_retry_;
   silent_seeds silent_seeds_;
+  bool may_form_cluster_{true};
   seed_wait seed_wait_;
   lost_seeds lost_seeds_{table_};
   std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;

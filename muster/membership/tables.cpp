@@ -68,7 +68,8 @@ void participant::protocol::join_seeds() {
   }
   // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
   // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
-  const bool awaits_seed = may_start_cluster && !silent_seeds_.addresses.empty() && now_ < silent_seeds_.awaited_until;
+  const bool has_silent_seed = !silent_seeds_.addresses.empty() && now_ < silent_seeds_.awaited_until;
+  const bool awaits_seed = may_start_cluster && (has_silent_seed || !may_form_cluster_);
   if (!has_asked_seed || (may_start_cluster && join_retry_.rounds > 0 && !awaits_seed)) {
     mark_joined();
     if (!has_asked_seed) return;
@@ -190,7 +191,8 @@ void participant::protocol::handle_hello(const message& message, const hello& he
     refuse(refusal::no_common_version);
     return;
   }
-  if (phase_ == phase::leaving) {
+  const bool would_form_cluster = phase_ == phase::joining && hello.purpose == hello_purpose::join;
+  if (phase_ == phase::leaving || (would_form_cluster && !may_form_cluster_)) {
     return;  // the newcomer retries and reaches another member
   }
   const slot index = admit(message.from, hello.sender);

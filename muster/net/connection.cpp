@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "muster/net/sockets.hpp"
+#include "muster/net/tls_rejection.hpp"
 
 namespace muster::net {
 
@@ -66,7 +67,10 @@ result<std::optional<readiness>> connection::continue_handshakes() {
     return std::nullopt;
   }
   decoded_messages input;
-  if (auto received = receive(input); !received) return fail(std::move(received).error());
+  if (auto received = receive(input); !received) {
+    const bool is_turned_away = tls_ && received.error().code == errc::io_error;
+    return fail(is_turned_away ? own_certificate_rejected(closed_after_handshake) : std::move(received).error());
+  }
   if (input.has_close) return socket_failure(ECONNRESET);
   return input.validations == 0 ? std::optional{readiness::readable} : std::nullopt;
 }

@@ -24,7 +24,8 @@ class dialer : public std::enable_shared_from_this<dialer> {
 
   void try_next_endpoint() {
     const auto index = plan_.current();
-    if (!index) return on_done_(fail(error{plan_.is_refused() ? errc::unavailable : errc::io_error, reason_}));
+    if (!index && plan_.is_refused()) return finish(fail(error{errc::unavailable, reason_}));
+    if (!index) return finish(fail(rejection_.value_or(error{errc::io_error, reason_})));
     endpoint_ = *index;
     endpoint_failure_ = failure::somebody_else;
     const config::endpoint_text& endpoint = endpoints_[endpoint_];
@@ -86,10 +87,16 @@ class dialer : public std::enable_shared_from_this<dialer> {
       return handle_failure(failure::somebody_else, "another node answers at this address");
     }
     if (!leads_to_self) context_->receiver.handle_connection_accepted(address_);
-    on_done_(dialed_connection{std::move(open), leads_to_self, endpoint_});
+    finish(dialed_connection{std::move(open), leads_to_self, endpoint_});
+  }
+
+  void finish(result<dialed_connection> dialed) {
+    context_->report_dialed(address_, dialed.map([](const dialed_connection&) {}));
+    on_done_(std::move(dialed));
   }
 
   void handle_error(const error& cause) {
+    if (cause.code == errc::permission_denied) rejection_ = cause;
     handle_failure(cause.code == errc::unavailable ? failure::refused : failure::no_answer, cause.message);
   }
 
@@ -111,6 +118,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   failure endpoint_failure_{};             // the result of its other addresses
   std::string reason_;                     // for the log: the first `no_answer`, or else the first failure
   bool has_met_silence_{false};
+  std::optional<error> rejection_;  // of either side's certificate
   handshake handshake_;
 };
 

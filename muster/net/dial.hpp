@@ -21,7 +21,7 @@ using dial_callback = std::function<void(result<dialed_connection>)>;
 /// answers that may be the expected node. `on_done` runs later, on the loop's thread. Internal to this folder.
 ///
 /// The error is `unavailable` only if the plan finds a refusal, which a node may take as proof that the process is
-/// gone.
+/// gone. It is `permission_denied` if either side has rejected the other's certificate.
 void dial(const std::shared_ptr<socket_context>& context, std::string address, const cluster_address& parsed,
           dial_callback on_done);
 

@@ -212,6 +212,17 @@ void link_context::report_unnamed() {
   }
 }
 
+void link_context::report_dialed(const std::string& address, const result<void>& outcome) const {
+  if (join_guard && !is_stopped) join_guard->handle_dialed(address, outcome, now());
+}
+
+void link_context::check_own_certificate(ssl_ctx_st* context) {
+  if (is_stopped) return;  // after a rejoin, another transport reports to the same guard
+  certificate->use(context);
+  auto status = certificate->status();
+  if (join_guard) join_guard->set_own_certificate(std::move(status));
+}
+
 void link_context::add_connection() {
   const std::lock_guard lock{mutex_};
   ++connection_count_;

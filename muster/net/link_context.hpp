@@ -23,9 +23,12 @@
 #include "muster/cluster/transport.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/net/cluster_address.hpp"
+#include "muster/net/own_certificate.hpp"
 #include "muster/net/transport_options.hpp"
 
 namespace muster::net {
+
+inline constexpr duration certificate_check_interval = std::chrono::seconds{1};
 
 /// Forwards the `handle_*` calls to a `transport_receiver`. `close` waits for the calls that are running, and the gate
 /// drops all later calls. While the receiver handles a call, it may call `handle_*` again, but must not call `close`.
@@ -111,6 +114,12 @@ struct link_context {
   /// check the sender of a frame that comes without a name.
   void report_unnamed();
 
+  // These functions pass information to and from `join_guard`, if there is one.
+  void report_dialed(const std::string& address, const result<void>& outcome) const;
+  /// A transport with TLS calls this at its start, and then every `certificate_check_interval`.
+  void check_own_certificate(ssl_ctx_st* context);
+  [[nodiscard]] bool must_appear_absent() const { return join_guard && join_guard->must_appear_absent(); }
+
   /// These two functions increment and decrement the count of open and opening connections.
   void add_connection();
   void remove_connection();
@@ -123,6 +132,8 @@ struct link_context {
   std::vector<listener> listeners;  ///< where this process listens; set before the first connection
   std::size_t frame_bytes_max{0};
   duration silence_timeout{};  ///< how long a connection may go without a heartbeat
+  std::shared_ptr<cluster::join_guard> join_guard;
+  std::optional<own_certificate> certificate;  ///< empty without TLS
   receiver_gate receiver;
   atomic_counters counters;
   std::atomic<bool> is_stopped{false};

@@ -84,7 +84,7 @@ void listener::accept(int socket) {
   }
   context_->loop.when_ready(socket, readiness::readable, again);
   lock.unlock();
-  if (!*accepted) return;
+  if (!*accepted || context_->must_appear_absent()) return;
   // The connecting node logs a failed handshake.
   connection::open(context_, *std::move(accepted), connection_side::listening,
                    [self](result<std::unique_ptr<connection>> opened) {

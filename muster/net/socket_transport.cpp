@@ -150,6 +150,11 @@ class socket_transport final : public counting_transport {
   std::unordered_map<std::string, std::array<std::weak_ptr<outgoing_link>, channels.size()>> peers_;
 };
 
+void keep_checking_certificate(const std::shared_ptr<socket_context>& context) {
+  context->check_own_certificate(context->tls->current().get());
+  context->loop.after(certificate_check_interval, [context] { keep_checking_certificate(context); });
+}
+
 bool property_needs_ice(std::string_view name, std::string_view value, bool is_encrypted) {
   if (value.empty() || !is_transport_property(name)) return false;
   if (name.starts_with("IceSSL.")) {
@@ -192,13 +197,17 @@ result<std::shared_ptr<counting_transport>> make_socket_transport(transport_opti
   context->in_flight_bytes_max = options.in_flight_bytes_max;
   context->silence_timeout = options.silence_timeout;
   context->connect_timeout = options.connect_timeout;
+  context->join_guard = options.join_guard;
   context->poller = std::move(poller);
   if (context->is_secure) {
-    context->tls = std::make_unique<tls_files>(options.properties, tls_use::cluster, log);
+    const tls_use use = options.is_guest ? tls_use::guest : tls_use::cluster;
+    context->certificate.emplace(options.properties, needs_of(use), &log);
+    context->tls = std::make_unique<tls_files>(options.properties, use, log);
     if (auto read = context->tls->read(); !read) return fail(std::move(read).error());
     if (auto started = context->tls->start(); !started) return fail(std::move(started).error());
   }
   if (auto started = context->loop.start(); !started) return fail(std::move(started).error());
+  if (context->is_secure) keep_checking_certificate(context);
   return std::make_shared<socket_transport>(std::move(options), std::move(context));
 }
 

@@ -5,14 +5,12 @@
 #include <openssl/err.h>
 #include <openssl/pkcs12.h>
 
+#include "muster/config/certificate_chain.hpp"
 #include "muster/net/tls_session.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::net {
 namespace {
-
-/// The default of IceSSL.VerifyDepthMax allows three certificates: the node's, one between, and the root.
-constexpr int intermediate_authorities_max = 1;
 
 using pkcs12_bundle = std::unique_ptr<PKCS12, decltype(&PKCS12_free)>;
 
@@ -57,7 +55,7 @@ result<void> read_tls_files(SSL_CTX* context, const config::property_map& proper
     return fail(errc::invalid_argument, "{}: '{}' cannot be used ({}); expected {}", name, path_of(name),
                 take_tls_error(), expected);
   };
-  if (use == tls_use::cluster && !use_authorities(context, path_of("IceSSL.CAs"))) {
+  if (use != tls_use::https && !use_authorities(context, path_of("IceSSL.CAs"))) {
     return refuse("IceSSL.CAs", "a file of CA certificates (PEM), or a directory of such files");
   }
   const auto password = config::value_of(properties, "IceSSL.Password");
@@ -85,7 +83,7 @@ result<tls_context> make_tls_context(const config::property_map& properties, tls
   // The system's configuration may ask for more.
   if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  SSL_CTX_set_verify_depth(context, intermediate_authorities_max);
+  SSL_CTX_set_verify_depth(context, config::default_chain_length_max - 2);  // counts only the intermediate CAs
   // Each connection verifies its peer anew, and keeps that peer.
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -95,12 +93,11 @@ result<tls_context> make_tls_context(const config::property_map& properties, tls
   return out;
 }
 
-std::string certificate_text(const tls_context& context) {
-  const std::unique_ptr<BIO, decltype(&BIO_free)> memory{BIO_new(BIO_s_mem()), &BIO_free};
-  if (!memory || PEM_write_bio_X509(memory.get(), SSL_CTX_get0_certificate(context.get())) != 1) return {};
-  std::string out(BIO_ctrl_pending(memory.get()), '\0');
-  BIO_read(memory.get(), out.data(), static_cast<int>(out.size()));
-  return out;
+certificate_needs needs_of(tls_use use) noexcept {
+  // Guests may have a CA of their own, which only the members trust.
+  return {.as_server = use != tls_use::guest,
+          .as_client = use != tls_use::https,
+          .trusted_by_own_cas = use == tls_use::cluster};
 }
 
 result<std::string> own_certificate_name(const config::property_map& properties) {

@@ -10,6 +10,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
+#include "muster/net/certificate_check.hpp"
 
 namespace muster::net {
 
@@ -18,8 +19,11 @@ using tls_context = std::shared_ptr<SSL_CTX>;
 
 enum class tls_use : std::uint8_t {
   cluster,  ///< both sides of a connection verify each other
+  guest,    ///< like `cluster`, for a node that only connects
   https,    ///< the context has no authorities, and only carries a server's certificate and key
 };
+
+[[nodiscard]] certificate_needs needs_of(tls_use use) noexcept;
 
 /// The properties that a `tls_context` honours. They mean what Ice's manual says.
 inline constexpr std::array<std::string_view, 6> tls_properties{
@@ -28,9 +32,6 @@ inline constexpr std::array<std::string_view, 6> tls_properties{
 /// Reads the files. Fails with `invalid_argument` and a message that names the property.
 [[nodiscard]] result<tls_context> make_tls_context(const config::property_map& properties,
                                                    tls_use use = tls_use::cluster);
-
-/// Returns the context's own certificate as PEM.
-[[nodiscard]] std::string certificate_text(const tls_context& context);
 
 /// The name that peers read in this node's certificate. Fails like `make_tls_context`.
 [[nodiscard]] result<std::string> own_certificate_name(const config::property_map& properties);

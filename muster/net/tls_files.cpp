@@ -7,7 +7,7 @@
 #include <system_error>
 #include <utility>
 
-#include <openssl/err.h>
+#include <fmt/chrono.h>
 
 #include "muster/net/tls_session.hpp"
 
@@ -25,24 +25,7 @@ config::property_map with_absolute_directory(config::property_map properties) {
   return properties;
 }
 
-std::string_view name_of(tls_use use) { return use == tls_use::cluster ? "cluster" : "https"; }
-
-std::string expiry_of(const X509* certificate) {
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end);
-  std::array<char, 32> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%FT%TZ", &end)};
-}
-
-result<void> check_validity(const X509* certificate) {
-  if (ASN1_TIME_cmp_time_t(X509_get0_notBefore(certificate), std::time(nullptr)) > 0) {
-    return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate is not valid yet");
-  }
-  if (ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate), std::time(nullptr)) < 0) {
-    return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate has expired");
-  }
-  return {};
-}
+std::string_view name_of(tls_use use) { return use == tls_use::https ? "https" : "cluster"; }
 
 /// A node keeps its name while it runs, and its peers compare that name with the certificate's.
 result<void> check_same_name(const X509* old_certificate, const X509* new_certificate) {
@@ -54,29 +37,6 @@ result<void> check_same_name(const X509* old_certificate, const X509* new_certif
 }
 
 }  // namespace
-
-result<void> check_as_peer(SSL_CTX* context) {
-  STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
-  for (const char* purpose : {"ssl_server", "ssl_client"}) {
-    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> verifier{X509_STORE_CTX_new(),
-                                                                                   &X509_STORE_CTX_free};
-    if (!verifier || X509_STORE_CTX_init(verifier.get(), SSL_CTX_get_cert_store(context),
-                                         SSL_CTX_get0_certificate(context), chain) != 1) {
-      return fail(errc::limit_exceeded, "OpenSSL cannot verify the certificate: {}", take_tls_error());
-    }
-    X509_STORE_CTX_set_default(verifier.get(), purpose);
-    if (const int depth = SSL_CTX_get_verify_depth(context); depth >= 0) {
-      X509_STORE_CTX_set_depth(verifier.get(), depth);
-    }
-    if (X509_verify_cert(verifier.get()) != 1) {
-      ERR_clear_error();
-      return fail(errc::invalid_argument, "IceSSL.CertFile: a peer that trusts IceSSL.CAs would refuse it: {}",
-                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(verifier.get())));
-    }
-  }
-  return {};
-}
 
 tls_files::tls_files(config::property_map properties, tls_use use, event_log& log)
     : properties_{with_absolute_directory(std::move(properties))},
@@ -135,7 +95,7 @@ void tls_files::check() {
     in_use_ = seen;
     log_.write(event{severity::info, "tls_files_renewed"}
                    .with("used_by", name_of(use_))
-                   .with("expires", expiry_of(SSL_CTX_get0_certificate(renewed->get()))));
+                   .with("expires", fmt::format("{:%FT%TZ}", fmt::gmtime(*taken))));
   } else if (!std::exchange(has_warned_, true)) {
     log_.write(event{severity::warning, "tls_files_refused"}
                    .with("used_by", name_of(use_))
@@ -143,19 +103,26 @@ void tls_files::check() {
   }
 }
 
-result<void> tls_files::take(const tls_context& renewed) {
-  const X509* const certificate = SSL_CTX_get0_certificate(renewed.get());
-  const tls_context previous = current();
-  auto usable = check_validity(certificate);
-  if (usable && use_ == tls_use::cluster) {
-    usable = check_as_peer(renewed.get());
-    if (usable && previous) usable = check_same_name(SSL_CTX_get0_certificate(previous.get()), certificate);
+result<std::int64_t> tls_files::take(const tls_context& renewed) {
+  const std::int64_t now_s = std::time(nullptr);
+  const tls_context previous = use_ == tls_use::https ? nullptr : current();
+  auto needs = needs_of(use_);
+  if (previous) {
+    // A renewal must not lose the trust of the node's own CAs. But a node that has worked without it does not need it.
+    const auto before = check_certificate(*previous, properties_, {.trusted_by_own_cas = true}, now_s);
+    if (before.found != cluster::certificate_status::verdict::lapsed) needs.trusted_by_own_cas = before.is_usable();
+  }
+  const auto status = check_certificate(*renewed, properties_, needs, now_s);
+  if (!status.is_usable()) return fail(error{errc::invalid_argument, status.message});
+  result<void> usable;
+  if (previous) {
+    usable = check_same_name(SSL_CTX_get0_certificate(previous.get()), SSL_CTX_get0_certificate(renewed.get()));
   }
   if (usable && on_renewal_) usable = on_renewal_(renewed);
-  if (!usable) return usable;
+  if (!usable) return fail(usable.error());
   const std::lock_guard lock{mutex_};
   current_ = renewed;
-  return {};
+  return status.expires_s;
 }
 
 tls_files::file_states tls_files::look() const {
@@ -169,7 +136,7 @@ tls_files::file_states tls_files::look() const {
   const std::filesystem::path directory = config::value_of(properties_, "IceSSL.DefaultDir");
   for (const std::string_view property : {"IceSSL.CertFile", "IceSSL.KeyFile", "IceSSL.CAs"}) {
     const std::string name = config::value_of(properties_, property);
-    if (name.empty() || (property == "IceSSL.CAs" && use_ != tls_use::cluster)) continue;
+    if (name.empty() || (property == "IceSSL.CAs" && use_ == tls_use::https)) continue;
     add(directory / name);
     // The authorities may be a directory. For a file, the iterator fails and the loop is empty.
     std::error_code ignored;

@@ -14,9 +14,6 @@
 
 namespace muster::net {
 
-/// Verifies the context's certificate as a peer with the same authorities would, on either side of a connection.
-[[nodiscard]] result<void> check_as_peer(SSL_CTX* context);
-
 /// Follows the files that the `IceSSL.*` properties name, and makes a new `tls_context` when they are renewed. Files
 /// that peers would refuse do not replace the context. The cluster's transport and a replica's HTTPS port use it.
 ///
@@ -51,7 +48,8 @@ class tls_files {
   using file_states = std::map<std::filesystem::path, std::array<std::int64_t, 5>>;
 
   [[nodiscard]] file_states look() const;
-  [[nodiscard]] result<void> take(const tls_context& renewed);
+  /// Returns when the new chain expires, in seconds since 1970.
+  [[nodiscard]] result<std::int64_t> take(const tls_context& renewed);
   void check_later();
 
   const config::property_map properties_;

@@ -15,6 +15,14 @@
 namespace muster::net {
 namespace {
 
+std::string certificate_text(const tls_context& context) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> memory{BIO_new(BIO_s_mem()), &BIO_free};
+  PEM_write_bio_X509(memory.get(), SSL_CTX_get0_certificate(context.get()));
+  std::string out(BIO_ctrl_pending(memory.get()), '\0');
+  BIO_read(memory.get(), out.data(), static_cast<int>(out.size()));
+  return out;
+}
+
 /// A node's files lie in `folder_`, and begin with a certificate for "a" from the authority `ours_`.
 class renewed_tls_files : public ::testing::Test {
  protected:
@@ -238,6 +246,27 @@ TEST_F(renewed_tls_files, are_refused_if_the_authorities_do_not_know_the_certifi
   watch();
   install(tests::certificate_authority{"theirs"}.trust());
   expect_refusal("unable to get local issuer");
+}
+
+TEST_F(renewed_tls_files, of_a_guest_are_not_refused_for_lack_of_server_authentication) {
+  watch(tls_use::guest);
+  write_in_place("extensions", "extendedKeyUsage=clientAuth\n");
+  sign_again("-extfile extensions");
+  settle();
+  EXPECT_EQ(count_lines("tls_files_renewed"), 1);
+}
+
+TEST_F(renewed_tls_files, of_a_guest_are_refused_if_they_lose_the_trust_of_its_authorities) {
+  watch(tls_use::guest);
+  install(tests::certificate_authority{"theirs"}.trust());
+  expect_refusal("unable to get local issuer");
+}
+
+TEST_F(renewed_tls_files, of_https_are_refused_if_the_certificate_is_only_for_clients) {
+  watch(tls_use::https);
+  write_in_place("extensions", "extendedKeyUsage=clientAuth\n");
+  sign_again("-extfile extensions");
+  expect_refusal("serverAuth");
 }
 
 TEST_F(renewed_tls_files, cause_a_new_warning_if_they_are_bad_again) {

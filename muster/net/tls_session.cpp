@@ -9,6 +9,7 @@
 
 #include "muster/base/invariant.hpp"
 #include "muster/net/sockets.hpp"
+#include "muster/net/tls_rejection.hpp"
 
 namespace muster::net {
 namespace {
@@ -92,10 +93,12 @@ result<std::optional<readiness>> tls_session::attempt(const Operation& operation
     case SSL_ERROR_SSL: break;
     default: ERR_clear_error(); return socket_failure(socket_error != 0 ? socket_error : ECONNRESET);
   }
+  const bool is_rejected = is_certificate_alert(ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET);
   const std::string reason = take_tls_error();
   const long verdict = SSL_get_verify_result(session_.get());
-  if (verdict == X509_V_OK) return fail(errc::io_error, "TLS has failed: {}", reason);
-  return fail(errc::permission_denied, "the peer's certificate is refused: {}", X509_verify_cert_error_string(verdict));
+  if (verdict != X509_V_OK) return fail(peer_certificate_rejected(X509_verify_cert_error_string(verdict)));
+  if (is_rejected) return fail(own_certificate_rejected(reason));
+  return fail(errc::io_error, "TLS has failed: {}", reason);
 }
 
 result<std::optional<readiness>> tls_session::continue_handshake() { return attempt(&SSL_do_handshake); }

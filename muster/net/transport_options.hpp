@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
+#include "muster/cluster/join_guard.hpp"
 #include "muster/cluster/transport.hpp"
 #include "muster/config/property_map.hpp"
 
@@ -37,6 +39,8 @@ struct transport_options {
   std::function<instant()> now{};  ///< the steady clock; required
   /// The transport opens lines, and does not listen. `listen` only says whether it uses TLS.
   bool is_guest{false};
+  /// Learns about handshakes and about this node's certificate. May be null.
+  std::shared_ptr<cluster::join_guard> join_guard{};
 };
 
 /// Totals since the transport started.

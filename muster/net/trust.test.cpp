@@ -72,18 +72,18 @@ TEST_F(cluster_trust, the_last_of_several_common_names_counts) {
   EXPECT_EQ(a.receiver->received().front().name, "a");
 }
 
-TEST_F(cluster_trust, a_chain_may_have_one_intermediate_authority) {
+TEST_F(cluster_trust, a_chain_may_have_up_to_eight_intermediate_authorities) {
   const test_node a{tls_options(authority().issue("/CN=a"))};
   const tests::scratch_directory folder;
   std::string issuer = std::filesystem::path{authority().trust().at("IceSSL.CAs")}.replace_extension();
-  for (int intermediates = 0; intermediates <= 2; ++intermediates) {
+  for (int intermediates = 0; intermediates <= 9; ++intermediates) {
     const std::string file = folder.path() / std::to_string(intermediates);
     // By default, `req -x509` makes a certificate that may issue others.
     run_shell(
         fmt::format("openssl req -x509 -newkey ed25519 -nodes -subj /CN={2} -CA {1}.pem -CAkey {1}.key "
                     "-keyout {0}.key -out {0}.pem 2>/dev/null && cat {1}.pem >>{0}.pem",
                     file, issuer, intermediates));
-    EXPECT_EQ(welcomes(a, {{"IceSSL.CertFile", file + ".pem"}, {"IceSSL.KeyFile", file + ".key"}}), intermediates <= 1);
+    EXPECT_EQ(welcomes(a, {{"IceSSL.CertFile", file + ".pem"}, {"IceSSL.KeyFile", file + ".key"}}), intermediates <= 8);
     issuer = file;
   }
 }

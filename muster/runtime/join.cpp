@@ -10,6 +10,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/base/ascii.hpp"
+#include "muster/cluster/join_guard.hpp"
 #include "muster/config/arbiter_connector.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/message/inbound.hpp"
@@ -121,16 +122,16 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   warn_of_wrong_case(system, settings.properties);
   auto codecs = std::move(settings.codecs);
   constexpr std::uint64_t suffix_count = 1U << 24U;  // six hexadecimal digits
-  auto plan =
-      plan_join(std::move(settings), {.system = system.name(),
-                                      .node = system.node().name,
-                                      .host = os::host_name(),
-                                      .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count)});
+  const ice_support* const ice = &muster_ice_support != nullptr ? muster_ice_support() : nullptr;
+  auto plan = plan_join(std::move(settings), {.system = system.name(),
+                                              .node = system.node().name,
+                                              .host = os::host_name(),
+                                              .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count),
+                                              .has_ice = ice != nullptr});
   if (!plan) return fail(std::move(plan).error());
   if (auto usable = check_seeds_can_answer(*plan); !usable) return fail(std::move(usable).error());
   // Guests must leave descriptors for the members and for the program.
   plan->node.guests_max = std::min(plan->node.guests_max, net::sockets_max() / 2);
-  const ice_support* const ice = &muster_ice_support != nullptr ? muster_ice_support() : nullptr;
   if (ice == nullptr) {
     if (auto usable = check_without_ice(*plan); !usable) return fail(std::move(usable).error());
   }
@@ -149,6 +150,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   result<listed_seeds::source> listed;
   if (!plan->seed_service.empty()) listed = follow_service_seed(system, *plan, log);
   if (!listed) return fail(std::move(listed).error());
+  const auto guard = net::uses_tls(plan->transport_options) ? std::make_shared<join_guard>() : nullptr;
+  plan->transport_options.join_guard = guard;
   const bool may_move = plan->node.rejoin && plan->transport_options.published.empty() &&
                         std::ranges::any_of(own_hosts_of(plan->transport_options), net::is_wildcard);
   // Only `make_transport` keeps this, so it expires when the node can no longer rejoin.
@@ -173,7 +176,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                     .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
                                     .seed = os::entropy_seed(),  // for random numbers; not a seed node
                                     .make_transport = std::move(make_transport),
-                                    .arbiter = *std::move(arbiter_port)});
+                                    .arbiter = *std::move(arbiter_port),
+                                    .join_guard = guard});
   if (!joined) return joined;
   if (addresses) {
     // The spawn fails only if the system is shutting down.

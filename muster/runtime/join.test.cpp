@@ -321,7 +321,7 @@ TEST(join, without_ice_refuses_by_name_what_would_have_no_effect) {
   };
   expect_refused({.seeds = {"ws -h 127.0.0.1 -p 1"}}, "the seed 'ws -h 127.0.0.1 -p 1' needs Ice");
   expect_refused({.properties = {{"Ice.SOCKSProxyHost", "localhost"}}}, "the property Ice.SOCKSProxyHost needs Ice");
-  expect_refused({.properties = {{"IceSSL.CAs", "ca.pem"}}},
+  expect_refused({.listen = "tcp -h 127.0.0.1", .properties = {{"IceSSL.CAs", "ca.pem"}}},
                  "IceSSL.CAs is set, but the node would listen without TLS");
 }
 

@@ -30,6 +30,7 @@ namespace muster::cluster {
 namespace {
 
 constexpr std::string_view loopback = "tcp -h 127.0.0.1";
+constexpr std::string_view loopback_with_tls = "ssl -h 127.0.0.1";
 constexpr std::size_t seeds_file_bytes_max = std::size_t{1024} * 1024;
 constexpr std::string_view blanks = " \t\r\n";
 
@@ -65,6 +66,27 @@ std::string_view tls_property_in(const config::property_map& properties) {
     if (!value.empty() && (name.starts_with("IceSSL.") || (name == "Ice.Override.Secure" && value != "0"))) return name;
   }
   return {};
+}
+
+result<std::vector<std::string>> collect_seeds(std::vector<std::string> seeds, const std::vector<std::string>& more,
+                                               const std::string& file) {
+  std::ranges::copy(more, std::back_inserter(seeds));
+  if (file.empty()) return seeds;
+  const auto file_seeds = read_seeds_file(file);
+  if (!file_seeds) return fail(file_seeds.error());
+  std::ranges::copy(*file_seeds, std::back_inserter(seeds));
+  return seeds;
+}
+
+/// With Ice, the TLS settings may be meant only for the proxies in messages. Such a node follows its seeds.
+std::string_view default_listen_for(const std::vector<std::string>& seeds, const config::property_map& properties,
+                                    const joining_process& process) {
+  if (tls_property_in(properties).empty()) return loopback;
+  const auto uses_tls = [](const std::string& seed) {
+    const auto parsed = net::parse_cluster_address(net::expand_host_and_port(seed, "ssl"));
+    return parsed && parsed->is_encrypted;
+  };
+  return !process.has_ice || std::ranges::any_of(seeds, uses_tls) ? loopback_with_tls : loopback;
 }
 
 /// Adds each endpoint of `seed` to the plan as a separate seed, and records the host names that need resolving.
@@ -296,7 +318,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   config::property_reader properties{settings.properties, "cluster."};
   std::string name;
   std::string cluster;
-  std::string listen{loopback};
+  std::string listen;
   std::string published;
   std::string seeds;
   std::string seeds_file;
@@ -326,6 +348,12 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   const auto to_endpoints = [&](const std::string& address) {
     return net::expand_host_and_port(address, tls_property_in(settings.properties).empty() ? "tcp" : "ssl");
   };
+  const auto all_seeds = collect_seeds(std::exchange(out.node.seeds, {}),
+                                       settings.seeds.empty() ? split_trimmed(seeds, ",") : settings.seeds,
+                                       option_or_property(settings.seeds_file, seeds_file));
+  if (!all_seeds) return fail(all_seeds.error());
+  const auto default_listen = default_listen_for(*all_seeds, settings.properties, process);
+  if (listen.empty()) listen = default_listen;
   out.transport_options.listen = to_endpoints(option_or_property(settings.listen, listen));
   out.transport_options.published = to_endpoints(option_or_property(settings.published, published));
   out.http = option_or_property(settings.http, http);
@@ -336,7 +364,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     out.transport_options.published.clear();
   }
   out.has_default_address =
-      !out.node.guest && out.transport_options.listen == loopback && out.transport_options.published.empty();
+      !out.node.guest && out.transport_options.listen == default_listen && out.transport_options.published.empty();
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
@@ -370,16 +398,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     out.node.cluster = process.system;
   }
 
-  std::vector<std::string> all_seeds = std::exchange(out.node.seeds, {});
-  // Seeds in `settings.seeds` replace those of the property `cluster.seeds`. Seeds from a file are added.
-  std::ranges::move(settings.seeds.empty() ? split_trimmed(seeds, ",") : std::move(settings.seeds),
-                    std::back_inserter(all_seeds));
-  if (const auto& file = settings.seeds_file.empty() ? seeds_file : settings.seeds_file; !file.empty()) {
-    auto file_seeds = read_seeds_file(file);
-    if (!file_seeds) return fail(std::move(file_seeds).error());
-    std::ranges::move(*file_seeds, std::back_inserter(all_seeds));
-  }
-  for (const auto& seed : all_seeds) {
+  for (const auto& seed : *all_seeds) {
     auto added = is_service_seed(seed) ? add_service_seed(seed, out) : add_seed(to_endpoints(seed), is_encrypted, out);
     if (!added) return fail(std::move(added).error());
   }

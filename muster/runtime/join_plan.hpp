@@ -44,6 +44,7 @@ struct joining_process {
   std::string node;           ///< the actor system's node name, which defaults to `system`
   std::string host;           ///< this machine's name
   std::string unique_suffix;  ///< distinguishes nodes on the same machine
+  bool has_ice{false};        ///< the program links muster::runtime
 };
 
 /// Combines and checks the options, the properties and the seeds file. Fails with `invalid_argument` for a bad setting,

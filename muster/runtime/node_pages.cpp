@@ -49,7 +49,9 @@ http_page actors_page(actor_kernel::kernel_state& kernel) {
 http_page ready_page(const node& handle) {
   const std::string_view why = handle.why_not_ready();
   if (why.empty()) return {.body = "ready\n"};
-  return {http_page::status::unavailable, fmt::format("not ready: {}\n", why)};
+  const std::string obstacle = printable(handle.join_obstacle());
+  return {http_page::status::unavailable,
+          fmt::format("not ready: {}{}{}\n", why, obstacle.empty() ? "" : "; ", obstacle)};
 }
 
 /// Load must not fail this page, because a restart would only move that load to the other nodes.

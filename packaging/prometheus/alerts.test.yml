@@ -44,6 +44,8 @@ tests:
       - {series: 'muster_cluster_asks_total{job="shop",kind="service",name="s",outcome="answered"}', values: 0+100x9 900x10}
       - {series: 'muster_cluster_asks_total{job="shop",kind="service",name="s",outcome="no_actor"}', values: 0x4 3x4 3+9x10}
       - {series: 'muster_cluster_serves{job="shop",instance="a"}', values: 1x9 0x10}
+      - {series: 'muster_cluster_certificate_problem{job="shop",instance="a",kind="unusable"}', values: 0x9 1x10}
+      - {series: 'muster_cluster_certificate_problem{job="shop",instance="b",kind="expiring"}', values: 0x9 1x10}
       - {series: 'muster_cluster_members{job="shop",instance="a",state="reachable"}', values: 2x20}
       - {series: 'muster_cluster_members{job="shop",instance="a",state="unreachable"}', values: 0x9 1x10}
       - {series: 'muster_cluster_hosted_actors{job="shop",instance="a",kind="singleton",name="s"}', values: 1x20}
@@ -66,6 +68,8 @@ tests:
           - {labels: '{alertname="MusterAsksFail"}', value: 1}
           - {labels: '{alertname="MusterMessagesReachNoActor"}', value: 1}
           - {labels: '{alertname="MusterNodeDoesNotServe"}', value: 1}
+          - {labels: '{alertname="MusterNodeCertificateUnusable"}', value: 1}
+          - {labels: '{alertname="MusterNodeCertificateExpiring"}', value: 1}
           - {labels: '{alertname="MusterMemberUnreachable"}', value: 1}
           - {labels: '{alertname="MusterSingletonNotOnce"}', value: 1}
           - {labels: '{alertname="MusterHandlerHangs"}', value: 1}

@@ -85,6 +85,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not in its cluster, or lacks a majority; read its /ready"
+      - alert: MusterNodeCertificateUnusable
+        expr: muster_cluster_certificate_problem{kind="unusable"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Other nodes reject the certificate of {{ $labels.instance }}; its log has the remedy"
+      - alert: MusterNodeCertificateExpiring
+        expr: muster_cluster_certificate_problem{kind="expiring"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate in the chain of {{ $labels.instance }} expires soon; its log names it"
       - alert: MusterMemberUnreachable
         expr: max by (job) (muster_cluster_members{state!="reachable"}) > 0
         for: 2m

@@ -152,7 +152,7 @@ class AccessTest(OperatorTest):
 
     def test_a_renewed_certificate_is_not_ignored_and_a_bad_one_is(self):
         old, new = (Authority(self.grid.directory, name) for name in ("old", "new"))
-        files, renewed = old.issue("localhost", days=3), new.issue("localhost", days=100)
+        files, renewed = old.issue_expiring("localhost"), new.issue("localhost", days=100)
         self.start_with_https(files)
         old_api, new_api = self.https_api(old), self.https_api(new)
         wait_until(lambda: "certificate_expiring" in str(old_api.get("/status")), "the old certificate is a problem")

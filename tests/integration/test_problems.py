@@ -115,14 +115,14 @@ class ProblemTest(OperatorTest):
     def test_the_master_shows_the_expiring_certificates_of_a_slave_and_a_node(self):
         authority = Authority(self.grid.directory, "authority")
         self.grid.add("Master", **authority.issue("Master", days=100)).start()
-        self.grid.add("slave1", **authority.issue("slave1", days=3)).start()
-        self.grid.add_node("node1", **authority.issue("node1", days=3)).start()
+        self.grid.add("slave1", **authority.issue_expiring("slave1")).start()
+        self.grid.add_node("node1", **authority.issue_expiring("node1")).start()
         self.wait_problems("certificate_expiring slave1", "certificate_expiring node1")
 
     def test_a_certificate_that_lasts_beyond_2049_is_not_called_expired(self):
         authority = Authority(self.grid.directory, "authority")
         master = self.grid.add("Master", **authority.issue("Master", days=36500)).start()
-        self.grid.add_node("node1", **authority.issue("node1", days=3)).start()
+        self.grid.add_node("node1", **authority.issue_expiring("node1")).start()
         self.wait_problems("certificate_expiring node1")
         self.assertNotIn("certificate_lapsed", master.log())
 

@@ -1,4 +1,4 @@
-muster_folder(THREADS TOGETHER DEPENDS curl grid/trust
+muster_folder(THREADS TOGETHER DEPENDS curl net grid/trust
     ALONE settings/property_rows.cpp port_watch.cpp
     LIBRARIES Boost::headers Boost::json OpenSSL::SSL PkgConfig::CRYPT PkgConfig::PROMETHEUS muster_spdlog muster_systemd)
 if(TARGET daemon_test)

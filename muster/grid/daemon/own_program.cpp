@@ -29,6 +29,7 @@ constexpr const char* successor_variable = "MUSTER_IS_SUCCESSOR";
 constexpr const char* trial_variable = "MUSTER_IS_ON_TRIAL";
 /// For a program on trial: the ports on which its parent listens, with spaces between them.
 constexpr const char* ports_variable = "MUSTER_PARENT_PORTS";
+constexpr const char* certificate_variable = "MUSTER_PARENT_CERTIFICATE_IS_UNUSABLE";
 constexpr std::chrono::seconds trial_time_max{20};
 
 std::vector<char*> to_pointers(const std::vector<std::string>& texts) {
@@ -92,7 +93,9 @@ std::optional<std::set<std::uint16_t>> own_program::ports_of_parent() {
   return std::set<std::uint16_t>{std::istream_iterator<std::uint16_t>{words}, std::istream_iterator<std::uint16_t>{}};
 }
 
-result<std::string> own_program::ask(question asked) const {
+bool own_program::has_parent_unusable_certificate() { return std::getenv(certificate_variable) != nullptr; }
+
+result<std::string> own_program::ask(question asked, bool has_unusable_certificate) const {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(execution_failure(path_));
   const file_descriptor output{ends[0]};
@@ -109,6 +112,7 @@ result<std::string> own_program::ask(question asked) const {
   auto variables = variables_;
   variables.push_back(std::string{trial_variable} + "=1");
   variables.push_back(fmt::format("{}={}", ports_variable, fmt::join(own_listening_ports(), " ")));
+  if (has_unusable_certificate) variables.push_back(std::string{certificate_variable} + "=1");
   pid_t child = 0;
   const int failure = ::posix_spawn(&child, path_.c_str(), &actions, nullptr, to_pointers(arguments).data(),
                                     to_pointers(variables).data());

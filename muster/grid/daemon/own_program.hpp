@@ -30,13 +30,16 @@ class own_program {
   /// On trial: the TCP ports on which the asking process listens. A process of release 0.4.0 does not say.
   [[nodiscard]] static std::optional<std::set<std::uint16_t>> ports_of_parent();
 
+  /// On trial: whether the asking process has said that its own certificate is unusable.
+  [[nodiscard]] static bool has_parent_unusable_certificate();
+
   enum class question : std::uint8_t {
     version,
     configuration,  ///< it gets this process's arguments, and must only check whether it could start
   };
   /// Runs the installed program, and returns the last line of its standard output and error. Fails if it cannot be
   /// executed, or has not ended after 20 s.
-  [[nodiscard]] result<std::string> ask(question asked) const;
+  [[nodiscard]] result<std::string> ask(question asked, bool has_unusable_certificate = false) const;
   /// Returns only if it fails. The process keeps its id, its children, its standard streams and its blocked signals.
   [[nodiscard]] error replace(passed_sockets sockets) const;
 

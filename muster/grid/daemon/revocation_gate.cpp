@@ -13,7 +13,7 @@
 #include <openssl/ssl.h>
 
 #include "muster/grid/daemon/certificates.hpp"
-#include "muster/grid/daemon/tls_dial.hpp"
+#include "muster/net/tls_dial.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::os {
@@ -134,7 +134,7 @@ void note_own_refusal(const SSL& connection) {
 
 void follow_connection(const SSL* connection, int step, int value) {
   constexpr int alert_kind_mask = 0xff;
-  follow_tls_dial(connection, step, value);
+  net::follow_tls_dial(connection, step, value);
   if (step == SSL_CB_HANDSHAKE_DONE) watch_after_handshake(connection);
   if (step == SSL_CB_READ_ALERT && (value & alert_kind_mask) == SSL_AD_CERTIFICATE_REVOKED) {
     note_own_refusal(*connection);

@@ -1,38 +1,26 @@
 #include "muster/ice/base/tls_plugin.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <mutex>
 #include <string>
 #include <utility>
 
-#include <IceSSL/IceSSL.h>
+#include <Ice/Communicator.h>
 #include <IceSSL/OpenSSL.h>
-#include <fmt/chrono.h>
-#include <fmt/format.h>
-#include <openssl/x509.h>
 
 #include "muster/base/trim.hpp"
+#include "muster/config/certificate_chain.hpp"
+#include "muster/ice/base/certificate_name.hpp"
 
 namespace muster::ice {
 namespace {
 
-/// The times belong to the certificate.
-struct validity_period {
-  const ASN1_TIME* begin;
-  const ASN1_TIME* end;
-};
-
-/// IceSSL's own `getNotAfter` and `checkValidity` misread the form that dates have from the year 2050 on.
-validity_period validity_of(const IceSSL::Certificate& certificate) {
-  const X509* const native = dynamic_cast<const IceSSL::OpenSSL::Certificate&>(certificate).getCert();
-  return {X509_get0_notBefore(native), X509_get0_notAfter(native)};
-}
-
-std::tm utc_of(const ASN1_TIME* time) {
-  std::tm out{};
-  ASN1_TIME_to_tm(time, &out);
-  return out;
+std::shared_ptr<IceSSL::OpenSSL::Plugin> tls_plugin_of(const Ice::CommunicatorPtr& communicator) {
+  const auto plugins = communicator->getPluginManager();
+  for (const auto& name : plugins->getPlugins()) {
+    auto tls = std::dynamic_pointer_cast<IceSSL::OpenSSL::Plugin>(plugins->getPlugin(name));
+    if (tls) return tls;
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -59,67 +47,23 @@ void configure_tls_plugin(config::property_map& properties, bool is_needed) {
   if (plugin_value == "1" || (plugin_value.empty() && (is_needed || is_configured))) {
     properties.insert_or_assign("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
+  if (!config::value_of(properties, "Ice.Plugin.IceSSL").empty()) config::allow_long_chains(properties);
 }
 
-struct own_certificate::shared_state {
-  std::mutex mutex;
-  std::shared_ptr<IceSSL::Certificate> certificate;
-};
-
-own_certificate::own_certificate(const config::property_map& properties)
-    : file_{config::value_of(properties, "IceSSL.CertFile")} {
-  if (file_.empty()) return;
-  state_ = std::make_shared<shared_state>();
-  const auto directory = config::value_of(properties, "IceSSL.DefaultDir");
-  try {
-    const bool is_used_as_given = directory.empty() || file_.starts_with('/');
-    state_->certificate = IceSSL::Certificate::load(is_used_as_given ? file_ : directory + '/' + file_);
-  } catch (const IceUtil::Exception&) {
-    // The file may still be valid, because the IceSSL plug-in reads more formats than `load` does. If the plug-in
-    // cannot read the file either, it reports the error itself.
-  }
+ssl_ctx_st* tls_context_of(const Ice::CommunicatorPtr& communicator) {
+  const auto tls = tls_plugin_of(communicator);
+  return tls ? tls->getContext() : nullptr;
 }
 
-void own_certificate::replace(const std::string& pem) {
-  if (!state_) return;
-  std::shared_ptr<IceSSL::Certificate> certificate;
-  try {
-    certificate = IceSSL::Certificate::decode(pem);
-  } catch (const IceUtil::Exception&) {
-    // As with a file that cannot be read, there are no warnings then.
-  }
-  const std::lock_guard lock{state_->mutex};
-  state_->certificate = std::move(certificate);
-}
-
-std::shared_ptr<IceSSL::Certificate> own_certificate::current() const {
-  if (!state_) return nullptr;
-  const std::lock_guard lock{state_->mutex};
-  return state_->certificate;
-}
-
-std::string own_certificate::early_warning(std::int64_t wall_clock_ms) const {
-  const auto certificate = current();
-  if (auto lapsed = warning(); lapsed || !certificate) return lapsed.value_or("");
-  const auto* const end = validity_of(*certificate).end;
-  const auto soon = std::chrono::milliseconds{wall_clock_ms} + std::chrono::days{14};
-  if (ASN1_TIME_cmp_time_t(end, soon / std::chrono::seconds{1}) > 0) return {};
-  return fmt::format(
-      "the certificate '{}' expires at {:%Y-%m-%d %H:%M} UTC; install a new one, and then reload an agent, or restart "
-      "another daemon if Ice uses it",
-      file_, utc_of(end));
-}
-
-std::optional<std::string> own_certificate::warning() const {
-  const auto certificate = current();
-  if (!certificate) return std::nullopt;
-  const auto [begin, end] = validity_of(*certificate);
-  if (X509_cmp_current_time(begin) < 0 && X509_cmp_current_time(end) > 0) return std::nullopt;
-  const auto format_date = [](const ASN1_TIME* time) { return fmt::format("{:%Y-%m-%d}", utc_of(time)); };
-  return fmt::format(
-      "IceSSL.CertFile={}: the certificate has expired or is not valid yet (it is valid from {} to {}); "
-      "install a valid one, because other replicas and clients refuse connections with this one",
-      file_, format_date(begin), format_date(end));
+void require_role_at(const Ice::CommunicatorPtr& communicator, std::string adapter) {
+  const auto tls = tls_plugin_of(communicator);
+  if (!tls) return;
+  tls->setCertificateVerifier([adapter = std::move(adapter)](const std::shared_ptr<IceSSL::ConnectionInfo>& peer) {
+    if (!peer->incoming || peer->adapterName != adapter) return true;
+    if (!peer->verified || peer->certs.empty()) return false;
+    const auto units = attribute_values_of(static_cast<std::string>(peer->certs.front()->getSubjectDN()), "ou");
+    return std::ranges::count(units, "server") != 0 || std::ranges::count(units, "agent") != 0;
+  });
 }
 
 }  // namespace muster::ice

@@ -6,6 +6,8 @@
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/cluster/node_certificate.hpp"
+#include "muster/net/tls_dial.hpp"
+#include "muster/net/tls_rejection.hpp"
 
 namespace muster::ice {
 namespace {
@@ -39,6 +41,30 @@ cluster::dial_plan::failure dial_failure_of(const std::exception_ptr& exception)
     return cluster::dial_plan::failure::no_answer;
   }
 }
+
+/// Tells whether an attempt to connect has failed because of a certificate. Ice's exception alone does not show that
+/// the peer has rejected ours.
+class handshake_watch {
+ public:
+  explicit handshake_watch(const config::endpoint_text& endpoint)
+      : dial_{net::begin_tls_dial(endpoint.host.value_or(""), std::stoi(endpoint.port), /*host=*/{})},
+        earlier_handshakes_{dial_ ? dial_->finished_handshakes.load() : 0},
+        earlier_alerts_{dial_ ? dial_->certificate_alerts.load() : 0} {}
+
+  [[nodiscard]] std::optional<error> rejection_behind(const error& failure) const {
+    if (failure.code == errc::permission_denied) return net::peer_certificate_rejected(failure.message);
+    if (!dial_) return std::nullopt;
+    if (dial_->certificate_alerts != earlier_alerts_) return net::own_certificate_rejected("it sends a TLS alert");
+    const bool is_lost = failure.code == errc::outcome_unknown;
+    if (!is_lost || dial_->finished_handshakes == earlier_handshakes_) return std::nullopt;
+    return net::own_certificate_rejected(net::closed_after_handshake);
+  }
+
+ private:
+  std::shared_ptr<const net::tls_dial> dial_;
+  unsigned earlier_handshakes_;
+  unsigned earlier_alerts_;
+};
 
 void close_connection(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
   if (connection) connection->close(mode);
@@ -190,7 +216,8 @@ void cluster_link::try_next_endpoint(const std::shared_ptr<dial>& attempt) {
   const config::endpoint_text& endpoint = endpoints_[*index];
   const std::string text = net::format_endpoint(endpoint.transport, endpoint.host.value_or(""), endpoint.port);
   const auto self = shared_from_this();
-  const auto on_failure = [self, attempt](const std::exception_ptr& exception) {
+  const auto on_failure = [self, attempt, watch = handshake_watch{endpoint}](const std::exception_ptr& exception) {
+    if (!attempt->rejection) attempt->rejection = watch.rejection_behind(to_error(exception));
     self->handle_endpoint_failed(attempt, dial_failure_of(exception), to_text(exception));
   };
   try {
@@ -257,6 +284,7 @@ void cluster_link::handle_connected(const std::shared_ptr<dial>& attempt, std::s
   connection->setCloseCallback([self](const Ice::ConnectionPtr& closed) { self->handle_closed(closed); });
   if (reason != close_reason::none) return reject(connection, reason, peer_name, expected_name);
   context_->clear_failure(address_);
+  context_->report_dialed(address_, {});
   send_queued_frames();
 }
 
@@ -287,8 +315,11 @@ void cluster_link::handle_not_connected(const dial& attempt) {
   }
   report_all_lost(dropped);
   const bool is_refused = attempt.plan.is_refused();
+  const error failure = is_refused ? error{errc::unavailable, attempt.reason}
+                                   : attempt.rejection.value_or(error{errc::io_error, attempt.reason});
+  context_->report_dialed(address_, fail(failure));
   if (!is_closing && !(is_refused && context_->has_departed(address_))) {
-    context_->log_failure("node_not_reached", address_, attempt.reason);
+    context_->log_failure("node_not_reached", address_, failure.message);
   }
   if (is_refused) {
     context_->receiver.handle_connection_refused(address_);

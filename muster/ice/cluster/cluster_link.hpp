@@ -68,7 +68,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   /// One attempt to connect. Ice would try all endpoints itself, but reports only the failure of the last one.
   struct dial {
     cluster::dial_plan plan;
-    std::string reason{};  ///< for the log: the first failure
+    std::string reason{};              ///< for the log: the first failure
+    std::optional<error> rejection{};  ///< of either side's certificate
   };
 
   void connect();

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "muster/config/certificate_chain.hpp"
+
 namespace muster::ice {
 
 result<config::property_map> cluster_properties(const cluster_transport_options& options) {
@@ -18,6 +20,7 @@ result<config::property_map> cluster_properties(const cluster_transport_options&
   if (net::uses_tls(options)) {
     out["IceSSL.VerifyPeer"] = "2";
     out["Ice.Plugin.IceSSL"] = "IceSSL:createIceSSL";
+    config::allow_long_chains(out);
   } else {
     std::erase_if(out, [](const auto& entry) {
       return entry.first.starts_with("IceSSL.") || entry.first.starts_with("Ice.Plugin.IceSSL");

@@ -10,10 +10,14 @@
 
 #include "muster/ice/base/event_logger.hpp"
 #include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
 #include "muster/ice/cluster/channel_links.hpp"
 #include "muster/ice/cluster/cluster_properties.hpp"
 #include "muster/ice/cluster/cluster_servant.hpp"
 #include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/tls_context.hpp"
+#include "muster/net/tls_dial.hpp"
+#include "muster/os/strand.hpp"
 
 namespace muster::ice {
 namespace {
@@ -32,6 +36,12 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
     return fail(errc::invalid_argument, "Ice cannot start with these properties: {}",
                 to_text(std::current_exception()));
   }
+}
+
+/// Ice accepts the connections itself, so this is the first chance to end one before it shows the certificate.
+int answer_client_hello(SSL* /*connection*/, int* alert, void* context) {
+  *alert = SSL_AD_INTERNAL_ERROR;
+  return static_cast<link_context*>(context)->must_appear_absent() ? SSL_CLIENT_HELLO_ERROR : SSL_CLIENT_HELLO_SUCCESS;
 }
 
 /// The endpoints to publish. Ice expands a wildcard to one endpoint per interface.
@@ -56,6 +66,7 @@ class cluster_transport::parts {
   parts& operator=(const parts&) = delete;
   ~parts() {
     stop();
+    if (certificate_timer_) certificate_timer_->stop();
     if (!context_->wait_until_idle(options_.stop_timeout)) {
       // Abort the connections. Otherwise `destroy` below would wait a minute for a peer that does not read.
       for (const auto& links : links_) {
@@ -73,9 +84,11 @@ class cluster_transport::parts {
     context_->is_secure = net::uses_tls(options_);
     context_->frame_bytes_max = options_.frame_bytes_max;
     context_->silence_timeout = options_.silence_timeout;
+    context_->join_guard = options_.join_guard;
     for (auto& links : links_) {
       auto communicator = make_communicator(*properties, context_->log);
       if (!communicator) return fail(std::move(communicator).error());
+      if (context_->is_secure) net::enable_tls_dials(*tls_context_of(*communicator));
       links = std::make_shared<channel_links>(context_, *std::move(communicator), options_.in_flight_bytes_max);
     }
     return {};
@@ -85,6 +98,7 @@ class cluster_transport::parts {
     if (adapter_) return fail(errc::already_exists, "the transport is already listening at {}", address_);
     auto address = listen();
     if (!address) return address;
+    if (auto watched = watch_certificate(); !watched) return fail(std::move(watched).error());
     address_ = *address;
     context_->receiver.open(std::move(receiver));
     try {
@@ -137,6 +151,26 @@ class cluster_transport::parts {
   [[nodiscard]] link_context& context() const noexcept { return *context_; }
 
  private:
+  result<void> watch_certificate() {
+    if (!context_->is_secure) return {};
+    try {
+      certificate_timer_.emplace(os::strand::options{.name = "certificate"});
+    } catch (const std::system_error& exception) {
+      return fail(errc::limit_exceeded, "the thread that watches the certificate cannot start: {}", exception.what());
+    }
+    SSL_CTX* const tls = tls_context_of(adapter_->getCommunicator());
+    SSL_CTX_set_client_hello_cb(tls, answer_client_hello, context_.get());
+    context_->certificate.emplace(options_.properties, net::needs_of(net::tls_use::cluster), &context_->log);
+    keep_checking_certificate(tls);
+    return {};
+  }
+
+  void keep_checking_certificate(SSL_CTX* tls) {
+    context_->check_own_certificate(tls);
+    certificate_timer_->at(certificate_timer_->now() + net::certificate_check_interval,
+                           [this, tls] { keep_checking_certificate(tls); });
+  }
+
   result<std::string> listen() {
     const auto& communicator = links_of(cluster::channel::membership).communicator();
     try {
@@ -167,6 +201,7 @@ class cluster_transport::parts {
   std::array<std::shared_ptr<channel_links>, channel_count> links_;
   Ice::ObjectAdapterPtr adapter_;
   std::string address_;
+  std::optional<os::strand> certificate_timer_;
 };
 
 result<std::shared_ptr<cluster_transport>> cluster_transport::make(cluster_transport_options options, event_log& log) {

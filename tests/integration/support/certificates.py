@@ -19,8 +19,7 @@ def machine_properties(directory, name, role):
     if not os.path.exists(authority):
         muster("tls", "authority", authority)
     muster("tls", "certificate", name, "--ca", authority, "--out", folder, *(["--server"] if role == "server" else []))
-    return {"IceSSL.CAs": f"{folder}/ca.pem", "IceSSL.CertFile": f"{folder}/cert.pem",
-            "IceSSL.KeyFile": f"{folder}/key.pem", "IceSSL.VerifyPeer": 1}
+    return {**properties_for(folder), "IceSSL.VerifyPeer": 1}
 
 
 class Authority:
@@ -58,6 +57,13 @@ class Authority:
             "IceSSL.KeyFile": self.path(f"{common_name}.key"),
         }
 
+    def issue_expiring(self, name):
+        """Like `issue`, for a certificate that is a year old, and has one day left."""
+        properties = self.issue(name)
+        CompanyCA(self.path(f"dated-{name}")).sign(self.path(f"{name}.csr"), properties["IceSSL.CertFile"],
+                                                   self.path("ca.pem"), ends=1)
+        return properties
+
     def issue_for_hosts(self, name, *hosts):
         """Makes a certificate without a common name, for hosts such as "IP:127.0.0.1". Returns its file and key."""
         self._new_key(name)
@@ -77,3 +83,52 @@ class Authority:
     def trust(self):
         """The properties of a program that trusts this authority and has no certificate."""
         return {"Ice.Plugin.IceSSL": "IceSSL:createIceSSL", "IceSSL.CAs": self.path("ca.pem")}
+
+
+class CompanyCA:
+    """A root named "root", below which a test builds chains. `begins` and `ends` are days from now."""
+
+    def __init__(self, directory):
+        self.directory = Path(directory)
+        self.directory.mkdir()
+        (self.directory / "index").touch()
+        # Before OpenSSL 3.4, only `openssl ca` takes a start date.
+        (self.directory / "ca.conf").write_text(
+            f"[ca]\ndefault_ca=ours\n[ours]\ndatabase={directory}/index\nserial={directory}/serial\n"
+            f"new_certs_dir={directory}\nunique_subject=no\ndefault_md=sha256\ncopy_extensions=copy\npreserve=yes\n"
+            "policy=names\n[names]\ncommonName=supplied\n")
+        self.add("root", "root", ends=3650)
+
+    def sign(self, request, certificate, issuer, begins=-400, ends=365):
+        def date(days):
+            return time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * 86400))
+        signer = self.directory / issuer
+        _openssl("ca", "-batch", "-notext", "-create_serial", "-config", self.directory / "ca.conf", "-in", request,
+                 "-out", certificate, "-keyfile", signer.with_suffix(".key"), "-startdate", date(begins),
+                 "-enddate", date(ends), *(["-selfsign"] if certificate == signer else ["-cert", signer]))
+
+    def add(self, name, issuer, subject=None, extension="basicConstraints=critical,CA:TRUE", **dates):
+        """By default, it makes an intermediate CA."""
+        file = self.directory / name
+        _openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-addext", extension,
+                 "-subj", subject or f"/CN={name}", "-keyout", f"{file}.key", "-out", f"{file}.csr")
+        self.sign(f"{file}.csr", file, issuer, **dates)
+
+    def text_of(self, *names):
+        return "".join((self.directory / name).read_text() for name in names)
+
+    def issue(self, name, units="/OU=server", issuer="root", chain=(), trusted=("root",), usage="serverAuth,clientAuth",
+              **dates):
+        """Fills or renews a machine's directory, and returns it."""
+        self.add(name, issuer, f"{units}/CN={name}", f"extendedKeyUsage={usage}", **dates)
+        out = self.directory / f"{name}.tls"
+        out.mkdir(exist_ok=True)
+        for file, names in (("key.pem", [f"{name}.key"]), ("cert.pem", [name, *chain]), ("ca.pem", trusted)):
+            (out / file).write_text(self.text_of(*names))
+        return out
+
+
+def properties_for(directory):
+    """The IceSSL properties for a machine's directory."""
+    return {"IceSSL.CAs": f"{directory}/ca.pem", "IceSSL.CertFile": f"{directory}/cert.pem",
+            "IceSSL.KeyFile": f"{directory}/key.pem"}

@@ -26,6 +26,7 @@ http_response to_http(const health& replica) {
       {"term", replica.term},
       {"serial", replica.serial},
       {"trouble", text_or_null(replica.trouble)},
+      {"waiting", text_or_null(replica.waiting)},
       {"problems", replica.problems},
   };
   return {replica.is_serving ? 200U : 503U, "application/json", serialize_json(body) + "\n"};

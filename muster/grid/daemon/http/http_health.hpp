@@ -18,6 +18,7 @@ struct health {
   std::uint64_t serial{};  ///< the sequence number of the replica's last change
   std::string trouble;     ///< a problem that needs an operator, in one sentence; empty if there is none
   std::size_t problems{};  ///< in the whole grid
+  std::string waiting{};   ///< what the replica waits for, even if no operator has to act; empty if nothing
 };
 
 /// The response for load balancers: status 200 while the replica serves, else 503. In both cases the body holds the

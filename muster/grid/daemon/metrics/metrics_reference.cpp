@@ -63,7 +63,8 @@ std::string metrics_reference() {
 | `GET /health?writable` | the same, but also 503 unless this replica can make a change now, or pass it on to a master that can |
 | `GET /metrics` | the metrics below, in the text format of Prometheus |
 
-The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
+The object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial`, `waiting` and `trouble`.
+`waiting` says what the replica waits for, such as a master or a copy of the database, and is otherwise null. Normally
 `trouble` is null. If an operator has to act, it holds one sentence, for example when the master rejects this replica or
 the replica cannot store new data. The field `problems` counts the [problems](monitoring.md#problems) of the whole grid;
 they do not change the status.

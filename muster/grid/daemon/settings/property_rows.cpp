@@ -144,6 +144,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Only a peer whose certificate was issued with --server may replicate or manage a node, and each peer must use "
      "the name in its certificate. This also applies to nodes.",
      ""},
+    {"Muster.Registry.Server.RequireRole", boolean, "0", 0, int_max, supported,
+     "The TLS endpoints of IceGrid.Registry.Server accept only certificates with the role server or agent.", ""},
     {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,
      "Require that the common name in a node's certificate equals the node's name.", ""},
     {"IceGrid.Registry.SessionFilters", boolean, "0", 0, int_max, supported,

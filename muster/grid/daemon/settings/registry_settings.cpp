@@ -206,6 +206,7 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.default_templates = reader.text("IceGrid.Registry.DefaultTemplates");
   settings.require_replica_certificate_name = reader.boolean("IceGrid.Registry.RequireReplicaCertCN");
   settings.require_node_certificate_name = reader.boolean("IceGrid.Registry.RequireNodeCertCN");
+  settings.server_endpoints_require_role = reader.boolean("Muster.Registry.Server.RequireRole");
   settings.trace = read_trace(reader);
   settings.locator = read_locator(properties);
   settings.replication = read_replication(reader);

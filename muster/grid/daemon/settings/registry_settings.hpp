@@ -178,6 +178,7 @@ struct registry_settings {
   std::string default_templates;            ///< an XML file; may be empty
   bool require_replica_certificate_name{};  ///< the common name in a replica's certificate must be the replica's name
   bool require_node_certificate_name{};     ///< the same for nodes
+  bool server_endpoints_require_role{};
   trace_settings trace;
   locator_settings locator;
   replication_settings replication;

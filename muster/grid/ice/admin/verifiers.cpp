@@ -5,7 +5,6 @@
 
 #include <Glacier2/PermissionsVerifier.h>
 #include <IceSSL/IceSSL.h>
-#include <IceSSL/OpenSSL.h>
 
 #include "muster/ice/base/exceptions.hpp"
 
@@ -234,15 +233,6 @@ std::string subject_of(const Ice::ConnectionPtr& connection) {
     // The connection is closed. No reply can reach the peer, so an empty subject does no harm.
   }
   return {};
-}
-
-ssl_ctx_st* tls_context_of(const Ice::CommunicatorPtr& communicator) {
-  const auto plugins = communicator->getPluginManager();
-  for (const auto& name : plugins->getPlugins()) {
-    const auto tls = std::dynamic_pointer_cast<IceSSL::OpenSSL::Plugin>(plugins->getPlugin(name));
-    if (tls) return tls->getContext();
-  }
-  return nullptr;
 }
 
 }  // namespace muster::ice

@@ -11,8 +11,6 @@
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/admin/permissions.hpp"
 
-struct ssl_ctx_st;
-
 namespace muster::ice {
 
 /// Checks a user against a password file. It does not block, and calls `done` once, on any thread. An empty
@@ -41,8 +39,5 @@ struct verifier_sources {
 
 /// The subject of the peer's certificate as a distinguished name; empty without TLS or certificate.
 [[nodiscard]] std::string subject_of(const Ice::ConnectionPtr& connection);
-
-/// OpenSSL's context with this process's certificate; null without the plug-in IceSSL.
-[[nodiscard]] ssl_ctx_st* tls_context_of(const Ice::CommunicatorPtr& communicator);
 
 }  // namespace muster::ice

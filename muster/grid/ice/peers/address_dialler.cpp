@@ -4,8 +4,8 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid/daemon/tls_dial.hpp"
-#include "muster/grid/ice/admin/verifiers.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
+#include "muster/net/tls_dial.hpp"
 
 namespace muster::ice {
 
@@ -60,7 +60,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     const auto& address = peer_.address;
     if (!address.is_secure()) return true;
     const int level = owner_.name_check_level_;
-    tls_ = os::begin_tls_dial(address.host, address.port, {level > 0 ? address.name : "", /*sends_name=*/level > 1});
+    tls_ = net::begin_tls_dial(address.host, address.port, {level > 0 ? address.name : "", /*sends_name=*/level > 1});
     if (tls_) earlier_handshakes_ = tls_->finished_handshakes;
     return tls_ != nullptr;
   }
@@ -141,7 +141,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
   peer_contact peer_;
   std::string key_;
   os::strand::timer timer_;
-  std::shared_ptr<const os::tls_dial> tls_;
+  std::shared_ptr<const net::tls_dial> tls_;
   unsigned earlier_handshakes_{0};
   bool has_joined_earlier_attempt_{false};
   bool has_retried_{false};
@@ -150,7 +150,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
 address_dialler::address_dialler(const Ice::CommunicatorPtr& communicator, std::shared_ptr<os::strand> strand)
     : strand_{std::move(strand)},
       name_check_level_{communicator->getProperties()->getPropertyAsInt("IceSSL.CheckCertName")} {
-  if (auto* const tls = tls_context_of(communicator)) os::enable_tls_dials(*tls);
+  if (auto* const tls = tls_context_of(communicator)) net::enable_tls_dials(*tls);
 }
 
 void address_dialler::dial(const peer_address& address, peer_request request, instant deadline, outcome_handler done) {

@@ -3,9 +3,9 @@
 #include <IceSSL/OpenSSL.h>
 
 #include "muster/grid/daemon/certificates.hpp"
-#include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/remote_address.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::ice {
 

@@ -39,6 +39,8 @@ struct server_condition {
 inline constexpr duration disk_patience = std::chrono::seconds{10};
 /// A warning about a disk begins with these words if the disk hangs or refuses writes, and is not just filling.
 inline constexpr std::string_view disk_failure_lead = "a disk fails: ";
+/// A warning about a certificate begins with these words unless it is about dates.
+inline constexpr std::string_view unusable_certificate_lead = "the certificate is unusable: ";
 
 /// Describes a node or a replica. A warning is one sentence, or empty.
 struct daemon_condition {

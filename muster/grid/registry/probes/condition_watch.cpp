@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "muster/grid/registry/probes/disk_probe.hpp"
-#include "muster/os/clock.hpp"
 
 namespace muster::probes {
 namespace {
@@ -61,8 +60,7 @@ void condition_watch::await_probe(instant deadline) {
 }
 
 void condition_watch::report(std::string disk_warning) {
-  node_protocol::daemon_condition current{MUSTER_VERSION, std::move(disk_warning),
-                                          watched_.certificate.early_warning(os::wall_clock_ms())};
+  node_protocol::daemon_condition current{MUSTER_VERSION, std::move(disk_warning), watched_.certificate_warning()};
   if (watched_.other_disk_warning && !current.has_failing_disk()) {
     if (auto other = watched_.other_disk_warning(); !other.empty()) current.disk_warning = std::move(other);
   }

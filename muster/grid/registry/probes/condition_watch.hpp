@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "muster/grid/node/protocol/condition.hpp"
-#include "muster/ice/base/tls_plugin.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::probes {
@@ -18,7 +17,7 @@ class condition_watch {
  public:
   struct subjects {
     std::vector<std::filesystem::path> directories;  ///< it writes only to the first
-    ice::own_certificate certificate;
+    std::function<std::string()> certificate_warning;
     std::function<std::string()> other_disk_warning{};  ///< optional
     std::function<void()> on_sound_disk{[] {}};         ///< called after each probe that has found the disk working
   };

@@ -215,8 +215,8 @@ void arbitration::consider_claim(instant now) {
 void arbitration::update_trouble(instant now) {
   const bool was_away = std::exchange(is_arbiter_away_, watch_.keeps_failing(now));
   const auto text = is_arbiter_away_ ? "takeover is not possible: " + watch_.failure() : obstacle_;
-  // One line for each spell of trouble, because the arbiter's errors may vary from call to call.
-  if ((std::exchange(shared_.arbiter_trouble, text).empty() || was_away != is_arbiter_away_) && !text.empty()) {
+  // An outage of the arbiter gets only one line, because its errors may vary from call to call.
+  if (std::exchange(shared_.arbiter_trouble, text) != text && !(was_away && is_arbiter_away_) && !text.empty()) {
     shared_.report(event_kind::takeover_trouble, shared_.options.name, text);
   }
 }

@@ -106,15 +106,24 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
     return check_founding(slave, random);
   }
   if (!usable) return fail(usable.error());
+  const auto has_data = [](const self_description& replica) { return replica.history.has_database(); };
+  const bool are_all_empty = !has_data(slave.self) && std::ranges::none_of(*slave.others, has_data);
+  if (are_all_empty && slave.may_found && !slave.is_expired) {
+    return fail(errc::conflict,
+                "the arbiter's record names master '{}', which this empty replica does not reach; if that master "
+                "belongs to another grid, give this grid its own Muster.Registry.Arbiter.Key; otherwise check the "
+                "network, and --join or Ice.Default.Locator",
+                record->holder.name);
+  }
   const auto is_listed = [&](const self_description& other) { return record->vouches_for(other); };
   if (slave.mandate == mandate::none && (!slave.is_expired || std::ranges::any_of(*slave.others, is_listed))) {
     return std::nullopt;
   }
-  const auto has_data = [](const self_description& replica) { return replica.history.has_database(); };
-  if (!has_data(slave.self) && std::ranges::none_of(*slave.others, has_data)) {
+  if (are_all_empty) {
     return fail(errc::conflict,
-                "no replica that answers has data, but the arbiter has the record of a grid; bring back '{}' with its "
-                "data, or give that grid up and delete the record{}",
+                "no replica that answers has data, but the arbiter has the record of a grid; if that is another grid, "
+                "give this one its own Muster.Registry.Arbiter.Key; if it is this grid, bring back '{}' with its data, "
+                "or give that data up and delete the record{}",
                 fmt::join(record->names(), "' or '"), slave.record_removal);
   }
   return fail(errc::conflict,

@@ -14,7 +14,8 @@ result<void> bootstrap::check_allowed(instant now) const {
     return fail(errc::conflict, "the grid is already bootstrapped: server '{}' has a database", *holder);
   }
   if (options.has_arbiter) {
-    return fail(errc::conflict, "a grid with an arbiter bootstraps itself as soon as all its servers run");
+    return fail(errc::conflict, "a grid with an arbiter bootstraps itself as soon as all its servers run{}",
+                shared_.arbiter_trouble.empty() ? "" : "; but " + shared_.arbiter_trouble);
   }
   if (options.can_bootstrap) return {};
   return fail(errc::conflict, "replica '{}' is not a server agent with --join", options.name);

@@ -57,7 +57,8 @@ void add_warnings(findings& out, std::string_view daemon, const node_protocol::d
     if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
   };
   add(condition.has_failing_disk() ? kind::disk_failing : kind::disk_filling, condition.disk_warning);
-  add(kind::certificate_expiring, condition.certificate_warning);
+  const bool is_unusable = condition.certificate_warning.starts_with(node_protocol::unusable_certificate_lead);
+  add(is_unusable ? kind::certificate_unusable : kind::certificate_expiring, condition.certificate_warning);
 }
 
 /// A server with manual activation that was never started, that an operator has stopped, or that has finished.

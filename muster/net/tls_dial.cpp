@@ -1,4 +1,4 @@
-#include "muster/grid/daemon/tls_dial.hpp"
+#include "muster/net/tls_dial.hpp"
 
 #include <netdb.h>
 #include <sys/socket.h>
@@ -10,7 +10,9 @@
 
 #include <openssl/ssl.h>
 
-namespace muster::os {
+#include "muster/net/tls_rejection.hpp"
+
+namespace muster::net {
 namespace {
 
 using address_and_port = std::pair<std::string, std::string>;
@@ -31,8 +33,10 @@ std::shared_ptr<tls_dial> dial_of(int socket) {
   auto* const peer = reinterpret_cast<sockaddr*>(&storage);
   std::array<char, NI_MAXHOST> address{};
   std::array<char, NI_MAXSERV> port{};
-  if (::getpeername(socket, peer, &size) != 0 || ::getnameinfo(peer, size, address.data(), address.size(), port.data(),
-                                                               port.size(), NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
+  // `getpeername` fails once the peer has reset the connection. SO_PEERNAME does not, but needs the exact size.
+  if (::getsockname(socket, peer, &size) != 0 || ::getsockopt(socket, SOL_SOCKET, SO_PEERNAME, peer, &size) != 0 ||
+      ::getnameinfo(peer, size, address.data(), address.size(), port.data(), port.size(),
+                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
     return nullptr;
   }
   auto& all = dials_of_process();
@@ -69,12 +73,15 @@ void enable_tls_dials(ssl_ctx_st& context) {
   if (SSL_CTX_get_info_callback(&context) == nullptr) SSL_CTX_set_info_callback(&context, follow_tls_dial);
 }
 
-void follow_tls_dial(const ssl_st* connection, int step, int /*value*/) {
-  if ((step != SSL_CB_HANDSHAKE_START && step != SSL_CB_HANDSHAKE_DONE) || SSL_is_server(connection) != 0) return;
+void follow_tls_dial(const ssl_st* connection, int step, int value) {
+  constexpr int alert_kind_mask = 0xff;
+  const bool is_rejection = step == SSL_CB_READ_ALERT && is_certificate_alert(value & alert_kind_mask);
+  if (step != SSL_CB_HANDSHAKE_START && step != SSL_CB_HANDSHAKE_DONE && !is_rejection) return;
+  if (SSL_is_server(connection) != 0) return;
   const auto dial = dial_of(SSL_get_fd(connection));
   if (!dial) return;
   if (step == SSL_CB_HANDSHAKE_START) return expect_name(*const_cast<SSL*>(connection), dial->host);
-  ++dial->finished_handshakes;
+  ++(is_rejection ? dial->certificate_alerts : dial->finished_handshakes);
 }
 
-}  // namespace muster::os
+}  // namespace muster::net

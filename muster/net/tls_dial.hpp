@@ -7,7 +7,7 @@
 struct ssl_ctx_st;
 struct ssl_st;
 
-namespace muster::os {
+namespace muster::net {
 
 /// What the peer's certificate must have, if IceSSL checks hosts at all.
 struct expected_host {
@@ -27,6 +27,7 @@ struct expected_host {
 struct tls_dial {
   expected_host host;
   std::atomic<unsigned> finished_handshakes{0};
+  std::atomic<unsigned> certificate_alerts{0};  ///< from peers that reject a certificate during the handshake
 };
 
 /// The dial lasts as long as the result, and callers with the same host share it. Returns null while the address is
@@ -40,4 +41,4 @@ void enable_tls_dials(ssl_ctx_st& context);
 /// The info callback that `enable_tls_dials` sets. A context has only one, so any other must call this one.
 void follow_tls_dial(const ssl_st* connection, int step, int value);
 
-}  // namespace muster::os
+}  // namespace muster::net

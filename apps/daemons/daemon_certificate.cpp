@@ -1,0 +1,64 @@
+#include "apps/daemons/daemon_certificate.hpp"
+
+#include <algorithm>
+
+#include "muster/config/number_text.hpp"
+#include "muster/grid/daemon/settings/common_settings.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
+
+namespace muster::apps {
+namespace {
+
+bool has_tls_adapter(const config::property_map& properties, std::string_view prefix) {
+  return std::ranges::any_of(properties, [&](const auto& property) {
+    return property.first.starts_with(prefix) && property.first.ends_with(".Endpoints") &&
+           std::ranges::any_of(config::resolved_endpoints(properties, property.second),
+                               &config::endpoint_text::is_encrypted);
+  });
+}
+
+bool has_tls_locator(const config::property_map& properties) {
+  return ice::has_secure_endpoint(config::value_of(properties, "Ice.Default.Locator"));
+}
+
+/// Without roles, a grid may have one CA for its servers and another for their clients, or verify no client at all.
+net::certificate_needs needs_of_any_daemon(const config::property_map& properties) {
+  const auto number = [&](std::string_view name) { return config::parse_integer(config::value_of(properties, name)); };
+  const bool has_roles = number("Muster.Tls.RequireRoles").value_or(0) > 0;
+  return {.as_server = has_tls_adapter(properties, "Ice.Admin."),
+          .as_client = has_roles || (has_tls_locator(properties) && number("IceSSL.VerifyPeer").value_or(2) != 0),
+          .trusted_by_own_cas = has_roles};
+}
+
+}  // namespace
+
+bool ice_uses_tls(const config::property_map& properties) {
+  return has_tls_adapter(properties, /*prefix=*/"") || has_tls_locator(properties);
+}
+
+net::certificate_needs certificate_needs_of(const config::registry_settings& settings,
+                                            const config::property_map& properties) {
+  auto needs = needs_of_any_daemon(properties);
+  needs.as_server |= has_tls_adapter(properties, "IceGrid.Registry.") || (settings.http && settings.http->uses_tls);
+  return needs;
+}
+
+net::certificate_needs certificate_needs_of(const config::node_settings& settings,
+                                            const config::property_map& properties) {
+  // A node does not listen at `IceGrid.Node.Endpoints`. The replicas answer on the connections that it opens.
+  auto needs =
+      settings.registry ? certificate_needs_of(*settings.registry, properties) : needs_of_any_daemon(properties);
+  needs.as_server |= settings.agent && settings.agent->https;
+  return needs;
+}
+
+std::string to_warning(const cluster::certificate_status& status) {
+  using enum cluster::certificate_status::verdict;
+  if (status.found == valid) return {};
+  const bool is_about_dates = status.found == expiring || status.found == lapsed;
+  return fmt::format("{}{}; then reload an agent or a node, or restart a registry if Ice uses the certificate",
+                     is_about_dates ? "" : node_protocol::unusable_certificate_lead, status.message);
+}
+
+}  // namespace muster::apps

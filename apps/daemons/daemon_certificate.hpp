@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+
+#include "muster/grid/daemon/settings/node_settings.hpp"
+#include "muster/net/certificate_check.hpp"
+
+/// What the daemons need of their certificates, and how they report a fault.
+namespace muster::apps {
+
+/// Whether one of the process's object adapters, or its way to the master, has an endpoint with TLS.
+[[nodiscard]] bool ice_uses_tls(const config::property_map& properties);
+
+[[nodiscard]] net::certificate_needs certificate_needs_of(const config::registry_settings& settings,
+                                                          const config::property_map& properties);
+/// Includes the needs of a collocated replica.
+[[nodiscard]] net::certificate_needs certificate_needs_of(const config::node_settings& settings,
+                                                          const config::property_map& properties);
+
+/// The text for `daemon_condition::certificate_warning`. Empty for a valid chain.
+[[nodiscard]] std::string to_warning(const cluster::certificate_status& status);
+
+}  // namespace muster::apps

@@ -1,0 +1,56 @@
+#include "apps/daemons/replica_waits.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace muster::apps {
+
+std::string waiting_reason(const registry::published_state& state, bool is_open) {
+  using replication::phase;
+  switch (state.phase) {
+    case phase::asking: return "it is asking the other replicas whether it may be the master";
+    case phase::copying: return "it is copying the database of another replica";
+    case phase::storing_role: return "it is writing its new role to its disk";
+    case phase::catching_up: return fmt::format("it is catching up with master '{}'", state.master_name);
+    case phase::searching:
+    case phase::opening:
+      if (!state.trouble.empty()) return state.trouble;
+      return "it has no session with a master; check that the master is running, and that this replica reaches it "
+             "through --join or Ice.Default.Locator";
+    case phase::refused:
+    case phase::stepped_down:
+    case phase::start_refused:
+    case phase::failed: return state.trouble;
+    case phase::serving:
+    case phase::read_only:
+    case phase::active: break;
+  }
+  if (!is_open) return "it has not opened its client endpoints yet";
+  if (state.phase != phase::serving || state.is_writable()) return {};
+  if (!state.trouble.empty()) return state.trouble;
+  return "it accepts changes only while its disk works and it has the slaves that Muster.Registry.MinActiveSlaves "
+         "requires";
+}
+
+wait_log::wait_log(std::function<std::string()> reason, event_log& log) : reason_{std::move(reason)}, log_{log} {
+  strand_.post([this] { check(); });
+}
+
+void wait_log::check() {
+  constexpr std::chrono::seconds check_interval{1};
+  constexpr std::chrono::seconds ordinary_wait{10};
+  const instant now = strand_.now();
+  if (auto reason = reason_(); reason != last_reason_) {
+    logs_at_ = reason.empty() ? instant_never : now + ordinary_wait;
+    last_reason_ = std::move(reason);
+  }
+  if (now >= logs_at_) {
+    logs_at_ = instant_never;
+    log_.write(event{severity::warning, "replica_waiting"}.with("message", last_reason_));
+  }
+  strand_.at(now + check_interval, [this] { check(); });
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/registry/published_state.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::apps {
+
+/// What a replica waits for until it serves and its grid accepts changes. Empty if it waits for nothing. `is_open`
+/// tells whether its client endpoints are open.
+[[nodiscard]] std::string waiting_reason(const registry::published_state& state, bool is_open);
+
+/// Logs each reason for waiting that lasts longer than an ordinary start or failover, once.
+class wait_log {
+ public:
+  wait_log(std::function<std::string()> reason, event_log& log);
+
+ private:
+  void check();
+
+  const std::function<std::string()> reason_;
+  event_log& log_;
+  std::string last_reason_;
+  instant logs_at_{instant_never};
+  os::strand strand_{{.name = "waits"}};
+};
+
+}  // namespace muster::apps

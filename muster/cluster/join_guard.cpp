@@ -1,0 +1,72 @@
+#include "muster/cluster/join_guard.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/base/format.hpp"
+
+namespace muster::cluster {
+
+void join_guard::begin_joining(duration retry_interval, instant now) {
+  state_.with([&](state& known) {
+    known = {.own = known.own,
+             .first_handshakes_end = now + first_handshakes_time,
+             .lifetime = std::max(rejection_lifetime, 2 * retry_interval)};
+  });
+}
+
+void join_guard::end_joining() {
+  state_.with([](state& known) { known = {.own = known.own, .is_joining = false}; });
+}
+
+void join_guard::set_own_certificate(certificate_status status) {
+  state_.with([&](state& known) { known.own = std::move(status); });
+}
+
+void join_guard::handle_dialed(const std::string& address, const result<void>& outcome, instant now) {
+  state_.with([&](state& known) {
+    if (!known.is_joining) return;
+    std::erase_if(known.rejections, [&](const auto& entry) { return entry.second.expires_at <= now; });
+    if (!outcome && outcome.error().code == errc::permission_denied) {
+      known.has_met_rejection = true;
+      known.rejections[address] = {outcome.error().message, now + known.lifetime};
+      return;
+    }
+    const auto earlier = known.rejections.find(address);
+    if (earlier == known.rejections.end()) return;
+    // Forming a cluster cannot be undone, so a single reset or timeout does not outweigh a rejection.
+    const bool is_certain = outcome || outcome.error().code == errc::unavailable;
+    if (is_certain || std::exchange(earlier->second.has_failed_otherwise, true)) known.rejections.erase(earlier);
+  });
+}
+
+certificate_status join_guard::own_certificate() const {
+  return state_.with([](const state& known) { return known.own; });
+}
+
+bool join_guard::may_form_cluster(instant now) const {
+  return state_.with([&](const state& known) {
+    return now >= known.first_handshakes_end && known.own.is_usable() &&
+           std::ranges::all_of(known.rejections, [&](const auto& entry) { return entry.second.expires_at <= now; });
+  });
+}
+
+std::string join_guard::obstacle(instant now) const {
+  return state_.with([&](const state& known) -> std::string {
+    if (known.is_joining && !known.own.is_usable()) return "this node's certificate is unusable: " + known.own.message;
+    for (const auto& [address, entry] : known.rejections) {
+      if (entry.expires_at > now) return fmt::format("a node is running at '{}', but {}", address, entry.reason);
+    }
+    return {};
+  });
+}
+
+bool join_guard::must_appear_absent() const {
+  return state_.with([](const state& known) {
+    // Two nodes can work together if each trusts only the other's CA. They must stay able to reach each other.
+    const bool may_be_accepted = known.own.found == certificate_status::verdict::untrusted && !known.has_met_rejection;
+    return known.is_joining && !known.own.is_usable() && !may_be_accepted;
+  });
+}
+
+}  // namespace muster::cluster
