@@ -28,6 +28,8 @@ class trace {
     finish_line();
   }
 
+  /// Makes the hash cover bytes that no line shows.
+  void add_to_hash(byte_view content) noexcept { digest_.add(content); }
   [[nodiscard]] std::uint64_t hash() const noexcept { return digest_.value(); }
   [[nodiscard]] std::uint64_t lines() const noexcept { return lines_; }
 

@@ -309,6 +309,7 @@ void node::apply_effects(const ready& effects) {
   for (const auto& frame : effects.frames) {
     const node_index to = index_of_address(frame.address);
     env_.log.line(env_.clock.now(), name_, "-> {} {}", host_name_of(to), describe_frame(*frame.content));
+    env_.log.add_to_hash(*frame.content);
     if (should_drop(frame)) continue;
     env_.net.send(host_, to, frame.channel, frame.content);
   }
