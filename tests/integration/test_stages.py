@@ -63,6 +63,11 @@ class StagesTest(unittest.TestCase):
         for group in groups:
             self.assertRegex("\n".join(self.calls()), f"test --no-skips {group}")
 
+    def test_all_fails_if_the_check_of_the_model_fails(self):
+        (self.checkout / "build/model").write_text("exit 1")
+        self.assertEqual(self.run_stages("--all", status=1)["model"], "FAILED")
+        self.assertIn("check model", self.calls())
+
     def test_each_stage_runs_alone_and_then_all_has_nothing_left_to_do(self):
         for stage in self.run_stages("--status", status=1):
             self.assertEqual(self.run_stages(stage)[stage], "passed")

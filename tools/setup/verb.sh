@@ -5,8 +5,8 @@ help_setup() {
 ./dev setup [GROUP...]
 
 Installs the missing packages of tools/packages.txt with apt. That file names the groups; the default is all but
-package-test, arm, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it with the
-groups that they need.
+package-test, arm, model, npm and docs. Uses sudo when you are not root. It is safe to repeat. The other verbs call it
+with the groups that they need.
 
 It never removes a package. If an older Boost or a newer Ice is in the way, it unpacks Muster's version in build/boost or
 build/ice instead. For any other conflict it names the packages and stops.
