@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "muster/membership/jitter.hpp"
 #include "muster/membership/member_pool.hpp"
 #include "muster/membership/protocol.hpp"
 
@@ -18,12 +19,20 @@ bool is_later(incarnation left, std::string_view left_name, const member& right)
 
 }  // namespace
 
-void participant::protocol::merge_claim(const claim& claim, claim_source source) {
-  if (claim.name == self_->name && claim.incarnation == self_->incarnation) {
-    merge_about_self(claim, source);
-    return;
+participant::protocol::merge_result participant::protocol::merge_claims(std::span<const claim> claims,
+                                                                        claim_source source) {
+  merge_result merged;
+  table_.prefetch(claims);
+  for (const claim& claim : claims) {
+    merged |= merge_claim(claim, source);
+    if (phase_ == phase::ended) break;
   }
-  if (departed_.find(claim.name, claim.incarnation) != nullptr) return;
+  return merged;
+}
+
+participant::protocol::merge_result participant::protocol::merge_claim(const claim& claim, claim_source source) {
+  if (claim.name == self_->name && claim.incarnation == self_->incarnation) return merge_about_self(claim, source);
+  if (departed_.find(claim.name, claim.incarnation) != nullptr) return {};
   if (is_final(claim.state)) {
     merge_final(claim, source);
   } else if (const slot index = table_.find(claim.name, claim.incarnation); index != none) {
@@ -31,34 +40,34 @@ void participant::protocol::merge_claim(const claim& claim, claim_source source)
   } else {
     merge_about_unknown(claim, source);
   }
+  return {};
 }
 
-void participant::protocol::merge_about_self(const claim& claim, claim_source source) {
+participant::protocol::merge_result participant::protocol::merge_about_self(const claim& claim, claim_source source) {
   const std::uint32_t counter = table_.at(member_table::self).counter;
   if (is_final(claim.state)) {
     if (phase_ != phase::leaving) {
       request_rejoin(self_->incarnation, /*invited_by=*/{},
                      "other members have removed this process although it was alive");
     }
-    return;
+    return {};
   }
-  if (phase_ == phase::leaving) return;
+  if (phase_ == phase::leaving) return {};
   if (claim.state == claim_state::alive) {
     if (claim.counter > counter) {
       // Only this process should raise its own refutation counter. If a higher one circulates anyway, adopt it.
       table_.set(member_table::self, claim_state::alive, claim.counter);
     }
-    return;
+    return {};
   }
-  message_accuses_us_ = true;
-  message_calls_us_unreachable_ =
-      message_calls_us_unreachable_ || (claim.state == claim_state::unreachable && source == claim_source::news);
   if (claim.counter >= counter) {
     if (source == claim_source::news && claim.accuser.value() != 0) {
       awareness_.raise_score();  // being suspected is a sign of being slow (Lifeguard, section IV-A)
     }
     refute(claim.counter);
   }
+  return {.accuses_us = true,
+          .calls_us_unreachable = claim.state == claim_state::unreachable && source == claim_source::news};
 }
 
 void participant::protocol::refute(std::uint32_t counter) {
@@ -117,7 +126,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
     case claim_state::suspect:
       if (source == claim_source::table || source == claim_source::own_join) {
         if (!is_newer && entry.state == claim_state::alive) {
-          challenge(entry.member);
+          probes_.challenge(entry.member, now_);
         } else if (is_newer) {
           set_alive(index, claim.counter);  // accept the higher counter, but believe a suspicion only from gossip
         }
@@ -134,7 +143,7 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
       // After a split, the other side's member table lists the members of this side as unreachable. Accepting such
       // claims would make healthy members flap. So if the member is alive in our table, ask it to refute the claim.
       if (source != claim_source::news && !is_newer && entry.state == claim_state::alive) {
-        challenge(entry.member);
+        probes_.challenge(entry.member, now_);
       } else if (is_newer || entry.state != claim_state::unreachable) {
         set_unreachable(index, claim.counter);
       }
@@ -205,8 +214,10 @@ void participant::protocol::add_member(const claim& claim, claim_source source) 
   mark_changed();
   emit(event_kind::up, table_.at(index).member);
   if (majority_lease_) majority_lease_->add(index, table_.at(index).member, now_with_pauses_);
-  if (ring_successor_ != none) consider_as_ring_successor(index);
-  if (was_alone && phase_ != phase::leaving) next_probe_ = now_ + jittered(options_.probe_interval) / 2;
+  probes_.add_to_ring(index);
+  if (was_alone && phase_ != phase::leaving) {
+    probes_.schedule_probe(now_ + jittered(random_, options_.probe_interval) / 2);
+  }
   if (source != claim_source::own_join) announce(index);
   mark_joined();
   if (claim.state == claim_state::unreachable) set_unreachable(index, claim.counter, source != claim_source::own_join);
@@ -223,7 +234,7 @@ void participant::protocol::set_alive(slot index, std::uint32_t counter) {
     // If `out_.silenced` still holds an unsent report that this member has stopped serving, withdraw it.
     std::erase(out_.silenced, table_.at(index).member);
     emit(event_kind::reachable, table_.at(index).member);
-    if (ring_successor_ != none) consider_as_ring_successor(index);
+    probes_.add_to_ring(index);
     reconsider_majority();
   }
   announce(index);
@@ -268,8 +279,8 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
     set_timer(removal_deadlines_[index], timer_kind::removal, index);
     mark_changed();
     emit(event_kind::unreachable, table_.at(index).member);
-    lost_seeds_.review(now_);
-    if (index == ring_successor_) ring_successor_ = none;
+    seeds_.review_lost_seeds(now_);
+    probes_.remove_from_ring(index);
     reconsider_majority();
   }
   if (should_announce) announce(index);
@@ -284,28 +295,19 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
 void participant::protocol::remove(slot index, claim_state state) {
   const member_ptr member = table_.at(index).member;
   if (majority_lease_) majority_lease_->remove(index, state == claim_state::left, now_with_pauses_);
-  end_link_check(index);
+  probes_.end_link_check(index, out_.links);
   table_.remove(index);
   suspicions_.erase(index);
   removal_deadlines_.erase(index);
-  if (index == ring_successor_) ring_successor_ = none;
-  if (const auto found = probe_by_target_.find(member.get()); found != probe_by_target_.end()) {
-    end_probe(std::uint64_t{found->second});
-  }
+  probes_.remove_from_ring(index);
+  if (const probe* pending = probes_.find(member)) probes_.take(pending->sequence);
   departed_.add(member, state, now_ + options_.removed_horizon);
   mark_changed();
   emit(state == claim_state::left ? event_kind::left : event_kind::removed, member);
-  if (state == claim_state::removed) {
-    // The member may still be alive behind a partition. Remember it, so that `try_to_heal` can contact its address.
-    if (former_members_.size() < options_.former_addresses_max) {
-      former_members_.push_back(member);
-    } else {
-      former_members_[random_.below(former_members_.size())] = member;
-    }
-  }
+  if (state == claim_state::removed) seeds_.add_former_member(member);
   announce_departure(member, state);
-  lost_seeds_.review(now_);
-  if (table_.size() == 1) next_probe_ = instant_never;
+  seeds_.review_lost_seeds(now_);
+  if (table_.size() == 1) probes_.schedule_probe(instant_never);
   reconsider_majority();
 }
 
@@ -321,14 +323,6 @@ void participant::protocol::announce_departure(const member_ptr& member, claim_s
               .counter = 0,
               .accuser = {},
               .ttl_s = static_cast<std::uint32_t>(horizon.count())});
-}
-
-void participant::protocol::challenge(const member_ptr& member) {
-  constexpr std::size_t challenged_max = 4096;  // members over this limit come up again in a later comparison of tables
-  if (challenged_.size() < challenged_max) {
-    challenged_.push_back(member);
-    next_challenge_ = std::min(next_challenge_, now_);
-  }
 }
 
 void participant::protocol::emit(event_kind kind, const member_ptr& member) {

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <functional>
-#include <set>
 #include <tuple>
 #include <utility>
 
@@ -53,10 +52,10 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     return;
   }
   if (phase_ == phase::leaving) {  // the sender has removed us, so it knows that we are leaving
-    std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) {
+    std::erase_if(leave_->unconfirmed, [&](const member_ptr& member) {
       return member->name == message.from.name && member->incarnation == message.from.incarnation;
     });
-    if (leave_unconfirmed_.empty()) continue_leave();
+    if (leave_->unconfirmed.empty()) continue_leave();
     return;
   }
   if (notice.successor > self_->incarnation) {
@@ -112,9 +111,7 @@ void participant::protocol::request_rejoin(incarnation above, std::string_view i
       out.seeds.emplace_back(address);
     }
   };
-  for (const seed& seed : seeds_) {
-    add_seed(seed.address);
-  }
+  for (const std::string& address : options_.seeds) add_seed(address);
   if (invited_by.empty()) {
     // No member has told us to rejoin through its address, so add some live members as seeds.
     const std::size_t seed_limit = out.seeds.size() + rejoin_extra_seeds_max;
@@ -133,10 +130,7 @@ void participant::protocol::end() {
   phase_ = phase::ended;
   news_.clear();
   probes_.clear();
-  probe_by_target_.clear();
-  relayed_probes_.clear();
-  link_checks_.clear();
-  pending_hellos_.clear();
+  seeds_.clear_hellos();
 }
 
 // --- leaving ---
@@ -145,27 +139,23 @@ void participant::protocol::handle_leave(instant now) {
   advance(now);
   if (phase_ == phase::ended || phase_ == phase::leaving) return;
   phase_ = phase::leaving;
-  next_join_ = instant_never;
-  next_probe_ = instant_never;
+  seeds_.stop_joining();
+  probes_.schedule_probe(instant_never);
   majority_deadline_ = instant_never;
-  leave_deadline_ = now_ + options_.leave_timeout;
-  first_leave_sequence_ = sequence_ + 1;
+  leave_ = leave_state{.deadline = now_ + options_.leave_timeout, .first_sequence = sequence_ + 1};
   const auto is_eligible = [&](slot index) {
     return table_.at(index).state != claim_state::unreachable &&
-           std::ranges::find(leave_unconfirmed_, table_.at(index).member) == leave_unconfirmed_.end();
+           std::ranges::find(leave_->unconfirmed, table_.at(index).member) == leave_->unconfirmed.end();
   };
-  while (leave_unconfirmed_.size() < leave_pings_max) {
+  while (leave_->unconfirmed.size() < leave_pings_max) {
     const slot index = table_.pick(random_, is_eligible);
     if (index == none) break;
-    leave_unconfirmed_.push_back(table_.at(index).member);
+    leave_->unconfirmed.push_back(table_.at(index).member);
   }
   announce_departure(self_, claim_state::left);
 
   // A process that has not answered a `hello` yet may still admit us. The farewell follows on the same connection.
-  std::set<std::string> called;
-  for (const auto& [sequence, pending] : pending_hellos_) {
-    if (table_.find_address(pending.address) == none) called.insert(pending.address);
-  }
+  const auto called = seeds_.called_non_members();
   const message farewell{
       .from = header_to(incarnation{}), .body = gossip{}, .news = {final_claim(*self_, claim_state::left)}};
   for (const std::string& address : called) post(/*to=*/nullptr, address, traffic::bulk, encode(farewell));
@@ -178,19 +168,19 @@ void participant::protocol::handle_leave(instant now) {
   continue_leave();
   // A member that has never heard of us does not know where to confirm.
   const auto knows_us = [&](const member_ptr& member) { return table_.at(table_.find(*member)).knows_us; };
-  if (std::ranges::any_of(leave_unconfirmed_, knows_us)) std::erase_if(leave_unconfirmed_, std::not_fn(knows_us));
+  if (std::ranges::any_of(leave_->unconfirmed, knows_us)) std::erase_if(leave_->unconfirmed, std::not_fn(knows_us));
   run_timers();
 }
 
 void participant::protocol::continue_leave() {
-  if (leave_unconfirmed_.empty() || leave_deadline_ <= now_) {
+  if (leave_->unconfirmed.empty() || leave_->deadline <= now_) {
     out_.left = true;
     end();
     return;
   }
-  next_leave_ = now_ + options_.probe_timeout;
+  leave_->next_ping_at = now_ + options_.probe_timeout;
   const claim leave_claim = final_claim(*self_, claim_state::left);
-  for (const auto& member : leave_unconfirmed_) {
+  for (const auto& member : leave_->unconfirmed) {
     send(member, ping{.sequence = ++sequence_}, traffic::probe, leave_claim);
   }
 }

@@ -1,53 +1,32 @@
 #include <algorithm>
-#include <utility>
 
 #include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
 
 void participant::protocol::probe_next() {
-  next_probe_ = now_ + options_.probe_interval;
-  // Random probing can leave a member unprobed for seconds. So every second probe goes to our successor on a ring of
-  // all members. Each member is then probed regularly by its predecessor, which limits the time to detect a failure.
-  const slot successor = is_ring_successor_turn_ ? ring_successor() : none;
-  is_ring_successor_turn_ = !is_ring_successor_turn_;
+  probes_.schedule_probe(now_ + options_.probe_interval);
+  const slot successor = probes_.take_ring_turn();
   if (const slot index = successor != none ? successor : table_.next_to_probe(random_); index != none) {
     start_probe(index, /*is_urgent=*/false);
   }
 }
 
-void participant::protocol::consider_as_ring_successor(slot index) {
-  // The unsigned difference wraps around, which closes the ring.
-  const auto distance = [this](slot other) { return table_.at(other).member->key - self_->key; };
-  if (index != member_table::self && table_.at(index).state != claim_state::unreachable &&
-      (ring_successor_ == none || distance(index) < distance(ring_successor_))) {
-    ring_successor_ = index;
-  }
-}
-
-participant::protocol::slot participant::protocol::ring_successor() {
-  if (ring_successor_ == none && table_.reachable() > 1) {
-    table_.for_each([this](slot index) { consider_as_ring_successor(index); });
-  }
-  return ring_successor_;
-}
-
 void participant::protocol::start_probe(slot index, bool is_urgent, bool is_challenge) {
   const auto& target = table_.at(index);
-  if (const auto found = probe_by_target_.find(target.member.get()); found != probe_by_target_.end()) {
-    if (is_urgent) probe_indirectly(found->second);
+  if (const probe* pending = probes_.find(target.member)) {
+    if (is_urgent) probe_indirectly(pending->sequence);
     return;
   }
   if (phase_ == phase::leaving) return;
   ++counters_.probes;
   const std::uint64_t sequence = ++sequence_;
-  probe& new_probe = probes_[sequence];
-  new_probe.target = target.member;
   // A member that does not know us would drop a ping, so it gets a `hello` instead. The exception is a *challenge*,
   // which asks a member to refute a suspicion found in another member's table. Only a ping can carry that suspicion.
-  new_probe.is_hello = !target.knows_us && !is_challenge;
-  new_probe.is_challenge = is_challenge;
-  probe_by_target_.emplace(target.member.get(), sequence);
+  probes_.add({.sequence = sequence,
+               .target = target.member,
+               .is_hello = !target.knows_us && !is_challenge,
+               .is_challenge = is_challenge});
   send_probe(sequence);
   const duration timeout = awareness_.scaled(options_.probe_timeout);
   if (is_urgent) {
@@ -90,9 +69,9 @@ void participant::protocol::repeat_probe(std::uint64_t sequence) {
 }
 
 void participant::protocol::probe_indirectly(std::uint64_t sequence) {
-  const auto found = probes_.find(sequence);
-  if (found == probes_.end() || found->second.asked_relays) return;
-  probe& probe = found->second;
+  probe* const found = probes_.find(sequence);
+  if (found == nullptr || found->asked_relays) return;
+  probe& probe = *found;
   const member_ptr target = probe.target;
   // Relays are normally of no use for an unreachable target: it becomes reachable only by refuting the claim that it is
   // unreachable, and a relayed `ack` is no refutation.
@@ -106,9 +85,9 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   const auto is_eligible = [&](slot index) {
     const auto& entry = table_.at(index);
     // Skip a member that we are also probing through relays: it may have died together with the target.
-    const auto relay_probe = probe_by_target_.find(entry.member.get());
+    const auto* relay_probe = probes_.find(entry.member);
     return entry.state == claim_state::alive && *entry.member != *target &&
-           (relay_probe == probe_by_target_.end() || !probes_.at(relay_probe->second).asked_relays) &&
+           (relay_probe == nullptr || !relay_probe->asked_relays) &&
            std::ranges::none_of(probe.relays, [&](const relay& other) { return *other.member == *entry.member; });
   };
   std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(target_index);
@@ -126,19 +105,10 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   }
 }
 
-void participant::protocol::end_probe(std::uint64_t sequence) {
-  const auto found = probes_.find(sequence);
-  probe_by_target_.erase(found->second.target.get());
-  probes_.erase(found);
-}
-
 void participant::protocol::probe_failed(std::uint64_t sequence) {
-  const auto found = probes_.find(sequence);
-  if (found == probes_.end()) return;
-  const probe failed_probe = std::move(found->second);
-  probe_by_target_.erase(failed_probe.target.get());
-  probes_.erase(found);
-  const slot index = table_.find(*failed_probe.target);
+  const auto failed_probe = probes_.take(sequence);
+  if (!failed_probe) return;
+  const slot index = table_.find(*failed_probe->target);
   if (index == none) return;
   ++counters_.probes_failed;
   table_.set_knows_us(index, false);
@@ -146,9 +116,7 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
     case claim_state::alive: {
       // A healthy relay that cannot reach the target answers with `nack`. Each relay that sent no answer suggests that
       // the fault is at this node (Lifeguard, section IV-A).
-      const auto silent_relays = static_cast<std::size_t>(std::ranges::count_if(
-          failed_probe.relays, [](const relay& relay) { return relay.reply == relay::answer::waiting; }));
-      awareness_.raise_score(failed_probe.relays.empty() ? 1 : silent_relays);
+      awareness_.raise_score(failed_probe->relays.empty() ? 1 : failed_probe->count(relay::answer::waiting));
       set_suspect(index, table_.at(index).counter, self_->incarnation);
       break;
     }
@@ -169,9 +137,7 @@ bool participant::protocol::trusts_refusal(const member& target) const {
 }
 
 bool participant::protocol::is_refusal_confirmed(const probe& pending) const {
-  const auto has_reply = [&](relay::answer reply) {
-    return std::ranges::find(pending.relays, reply, &relay::reply) != pending.relays.end();
-  };
+  const auto has_reply = [&](relay::answer reply) { return pending.count(reply) != 0; };
   if (has_reply(relay::answer::waiting)) return false;
   // With keep_majority, a relay that has never reached the target sends a plain `nack` even if it is refused. That must
   // not outweigh a relay that has reached the target.
@@ -180,24 +146,21 @@ bool participant::protocol::is_refusal_confirmed(const probe& pending) const {
 }
 
 void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
-  const auto found = probes_.find(sequence);
-  if (found == probes_.end() || !found->second.refused || !found->second.asked_relays) return;
+  probe* const found = probes_.find(sequence);
+  if (found == nullptr || !found->refused || !found->asked_relays) return;
+  probe& pending = *found;
   constexpr std::size_t relays_max = 16;  // in total, including replacements for dead relays
-  const auto all_relays_down = [](const probe& probe) {
-    return !probe.relays.empty() && std::ranges::all_of(probe.relays, [](const relay& relay) {
-      return relay.reply == relay::answer::relay_down;
-    });
-  };
-  if (probe& pending = found->second; all_relays_down(pending) && pending.relays.size() < relays_max) {
+  const bool all_relays_down =
+      !pending.relays.empty() && pending.count(relay::answer::relay_down) == pending.relays.size();
+  if (all_relays_down && pending.relays.size() < relays_max) {
     const std::size_t before = pending.relays.size();
     pending.asked_relays = false;  // lets `probe_indirectly` ask further relays
     probe_indirectly(sequence);
     if (pending.relays.size() > before) return;
   }
-  const probe& pending = found->second;
   if (!is_refusal_confirmed(pending)) return;
   const slot index = table_.find(*pending.target);
-  end_probe(sequence);
+  probes_.take(sequence);
   // `majority_lease_` uses the real time. `now_` leaves out the periods in which this process was paused.
   if (index != none && majority_lease_) majority_lease_->set_stopped(index, now_with_pauses_);
   if (index != none && table_.at(index).state != claim_state::unreachable) {
@@ -208,37 +171,26 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
 }
 
 void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool is_refused) {
-  const auto found = relayed_probes_.find(sequence);
-  if (found == relayed_probes_.end()) return;
-  const relayed_probe relayed = found->second;
-  relayed_probes_.erase(found);
-  send(relayed.asker,
-       nack{.sequence = relayed.asker_sequence, .refused = is_refused && trusts_refusal(*relayed.target)},
+  const auto* relayed = probes_.find_relayed(sequence);
+  if (relayed == nullptr) return;
+  send(relayed->asker,
+       nack{.sequence = relayed->asker_sequence, .refused = is_refused && trusts_refusal(*relayed->target)},
        traffic::probe);
+  probes_.end_relayed(sequence);
 }
 
 void participant::protocol::probe_challenged_members() {
-  constexpr std::size_t batch_size = 16;  // after a long partition there may be thousands of challenges
-  next_challenge_ = instant_never;
-  for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {
-    const member_ptr member = std::move(challenged_.back());
-    challenged_.pop_back();
-    if (const slot index = table_.find(*member); index != none && table_.at(index).state == claim_state::alive) {
-      start_probe(index, /*is_urgent=*/false, /*is_challenge=*/true);
-    }
-  }
-  if (!challenged_.empty()) next_challenge_ = now_ + options_.gossip_interval;
+  for (const slot index : probes_.take_challenged(now_)) start_probe(index, /*is_urgent=*/false, /*is_challenge=*/true);
 }
 
 void participant::protocol::handle_connection_lost(std::string_view address, instant now) {
   advance(now);
-  lost_seeds_.handle_connection_lost(address, now_);
+  seeds_.handle_connection_lost(address, now_);
   if (phase_ != phase::ended) {
     const slot index = table_.find_address(address);
     if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
-      const auto found = probe_by_target_.find(table_.at(index).member.get());
       // A dying process may accept the connection of a probe and then break it.
-      if (found != probe_by_target_.end()) repeat_probe(found->second);
+      if (const probe* pending = probes_.find(table_.at(index).member)) repeat_probe(pending->sequence);
       start_probe(index, /*is_urgent=*/true);
     }
   }
@@ -248,43 +200,26 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
 void participant::protocol::handle_connection_refused(std::string_view address, instant now) {
   advance(now);
   if (phase_ == phase::ended) return;
-  silent_seeds_.addresses.erase(std::string{address});
-  std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return member->address == address; });
-  std::vector<std::uint64_t> sequences;
-  for (const auto& [sequence, probe] : relayed_probes_) {
-    if (probe.target->address == address) sequences.push_back(sequence);
-  }
-  for (const std::uint64_t sequence : sequences) {
-    end_relayed_probe(sequence, /*is_refused=*/true);
-  }
+  seeds_.handle_connection_refused(address);
+  if (leave_) std::erase_if(leave_->unconfirmed, [&](const member_ptr& member) { return member->address == address; });
+  for (const std::uint64_t sequence : probes_.relayed_to(address)) end_relayed_probe(sequence, /*is_refused=*/true);
 
   if (const slot index = table_.find_address(address); index != none && index != member_table::self &&
                                                        (table_.at(index).state != claim_state::unreachable ||
                                                         (majority_lease_ && majority_lease_->wants_refusal(index)))) {
     if (majority_lease_) majority_lease_->handle_closed_port(index);
     start_probe(index, /*is_urgent=*/true);
-    if (const auto found = probe_by_target_.find(table_.at(index).member.get()); found != probe_by_target_.end()) {
-      const std::uint64_t sequence = found->second;
-      probes_.at(sequence).refused = true;
-      probes_.at(sequence).trusts_refusal = trusts_refusal(*table_.at(index).member);
+    if (probe* const pending = probes_.find(table_.at(index).member)) {
+      const std::uint64_t sequence = pending->sequence;
+      pending->refused = true;
+      pending->trusts_refusal = trusts_refusal(*table_.at(index).member);
       probe_indirectly(sequence);
       conclude_if_refused(sequence);
     }
   }
 
   // The member at this address may also be a relay for our other probes.
-  sequences.clear();
-  for (auto& [sequence, probe] : probes_) {
-    for (relay& relay : probe.relays) {
-      if (relay.member->address == address && relay.reply == relay::answer::waiting) {
-        relay.reply = relay::answer::relay_down;
-        sequences.push_back(sequence);
-      }
-    }
-  }
-  for (const std::uint64_t sequence : sequences) {
-    conclude_if_refused(sequence);
-  }
+  for (const std::uint64_t sequence : probes_.mark_relay_down(address)) conclude_if_refused(sequence);
   run_timers();
 }
 

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "muster/membership/jitter.hpp"
 #include "muster/membership/member_pool.hpp"
 
 namespace muster::membership {
@@ -29,22 +30,11 @@ participant::protocol::protocol(options options, prng& random, instant now)
       now_{now},
       // Start at a random number, so that an answer meant for a previous incarnation is unlikely to match a request.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
-      join_retry_{.delay = options_.join_retry_min},
-      silent_seeds_{.awaited_until = now + options_.silent_seed_timeout},
-      seed_wait_{options_.may_be_seed, now} {
+      seeds_{options_, table_, random_, now} {
   table_.add(self_, claim_state::alive, /*counter=*/0, random_);
-  for (auto& address : options_.seeds) {
-    const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
-    if (is_duplicate) continue;
-    const auto& configured = options_.configured_seeds;
-    seeds_.push_back({.address = address,
-                      .is_self = address == options_.address,
-                      .is_configured = !configured || std::ranges::find(*configured, address) != configured->end()});
-    if (seeds_.back().is_configured) lost_seeds_.add(address);
-  }
   if (options_.keep_majority) majority_lease_.emplace(options_, now);
-  next_sync_ = now_ + jittered(options_.sync_interval);
-  next_heal_ = now_ + jittered(options_.heal_interval);
+  next_sync_ = now_ + jittered(random_, options_.sync_interval);
+  seeds_.schedule_heal(now_);
   join_seeds();
 }
 
@@ -76,9 +66,9 @@ void participant::protocol::advance(instant now) {
 
 instant participant::protocol::next_internal_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  instant deadline = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_,
-                               lost_seeds_.next_deadline(), next_join_, next_leave_, leave_deadline_,
+  instant deadline = std::min({probes_.next_deadline(), seeds_.next_deadline(), next_gossip_, next_sync_,
                                majority_deadline_, last_probes_at_, departed_.next_expiry()});
+  if (leave_) deadline = std::min(deadline, leave_->next_deadline());
   if (!timers_.empty()) deadline = std::min(deadline, timers_.top().deadline);
   return deadline;
 }
@@ -94,11 +84,6 @@ void participant::protocol::set_timer(instant deadline, timer_kind kind, std::ui
   timers_.push({.deadline = deadline, .kind = kind, .id = id});
 }
 
-duration participant::protocol::jittered(duration mean) {
-  const auto range = static_cast<std::uint64_t>(mean.count());
-  return duration{static_cast<duration::rep>(range / 2 + random_.below(range + 1))};
-}
-
 void participant::protocol::run_timers() {
   while (phase_ != phase::ended && next_internal_deadline() <= now_) {
     if (!timers_.empty() && timers_.top().deadline <= now_) {
@@ -111,17 +96,15 @@ void participant::protocol::run_timers() {
     if (last_probes_at_ <= now_) probe_unreachable();
     if (majority_deadline_ <= now_) decide_majority();
     if (phase_ == phase::ended) return;
-    if (leave_deadline_ <= now_ || next_leave_ <= now_) continue_leave();
+    if (leave_ && leave_->next_deadline() <= now_) continue_leave();
     if (phase_ == phase::ended) return;
-    if (next_probe_ <= now_) probe_next();
-    if (next_challenge_ <= now_) probe_challenged_members();
-    if (next_join_ <= now_) join_seeds();
+    if (probes_.is_probe_due(now_)) probe_next();
+    if (probes_.is_challenge_due(now_)) probe_challenged_members();
+    if (seeds_.is_join_due(now_)) join_seeds();
     if (next_sync_ <= now_) compare_tables();
-    if (next_heal_ <= now_) try_to_heal();
-    for (const auto& address : lost_seeds_.take_due(random_, now_)) {
-      std::erase_if(pending_hellos_, [&](const auto& entry) {
-        return entry.second.address == address && entry.second.asked_at + lost_seeds::call_lifetime <= now_;
-      });
+    if (seeds_.is_heal_due(now_)) try_to_heal();
+    for (const auto& address : seeds_.take_due_lost_seeds(now_)) {
+      seeds_.expire_calls_to(address, now_);
       if (phase_ == phase::joined) send_hello(nullptr, address, hello_purpose::compare);
     }
     // Gossip comes last, so that it includes the news from the steps above.

@@ -1,11 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <queue>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,13 +14,13 @@
 
 #include "muster/membership/awareness.hpp"
 #include "muster/membership/departed.hpp"
-#include "muster/membership/lost_seeds.hpp"
 #include "muster/membership/majority_lease.hpp"
 #include "muster/membership/member_table.hpp"
 #include "muster/membership/message_codec.hpp"
 #include "muster/membership/news_queue.hpp"
 #include "muster/membership/participant.hpp"
-#include "muster/membership/seed_wait.hpp"
+#include "muster/membership/probe_table.hpp"
+#include "muster/membership/seed_tracker.hpp"
 #include "muster/membership/suspicion.hpp"
 
 namespace muster::membership {
@@ -41,7 +41,7 @@ class participant::protocol {
   void handle_message(byte_view content, std::string_view authenticated_name, instant now);
   void handle_connection_lost(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address, instant now);
-  void set_may_form_cluster(bool is_allowed) noexcept { may_form_cluster_ = is_allowed; }
+  void set_may_form_cluster(bool is_allowed) noexcept { seeds_.set_may_form_cluster(is_allowed); }
   void handle_connection_accepted(std::string_view address, instant now);
   void handle_leave(instant now);
   void handle_tick(instant now);
@@ -68,6 +68,8 @@ class participant::protocol {
 
  private:
   using slot = member_table::slot;
+  using probe = probe_table::probe;
+  using relay = probe_table::relay;
   static constexpr slot none = member_table::none;
 
   /// How a claim arrived. This decides how far it is trusted and whether it is passed on.
@@ -95,66 +97,25 @@ class participant::protocol {
     friend bool operator>(const timer& left, const timer& right) noexcept { return left.deadline > right.deadline; }
   };
 
-  /// A member that was asked to probe a target for us. `reply` is `refused` if the target's host refused the relay's
-  /// connection and the relay trusts that, and `relay_down` if the relay's host refused our connection.
-  struct relay {
-    enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
+  /// What merged claims say about this participant.
+  struct merge_result {
+    bool accuses_us{false};            ///< a claim calls us suspect or unreachable
+    bool calls_us_unreachable{false};  ///< only news counts
 
-    member_ptr member;
-    answer reply{answer::waiting};
+    merge_result& operator|=(merge_result other) noexcept {
+      accuses_us |= other.accuses_us;
+      calls_us_unreachable |= other.calls_us_unreachable;
+      return *this;
+    }
   };
 
-  /// One probe under way.
-  struct probe {
-    member_ptr target;
-    bool is_hello{false};          ///< sends `hello`, not `ping`, because the target may not know us yet
-    bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
-    bool asked_relays{false};      ///< indirect probes were requested
-    bool refused{false};           ///< our own connection to the target was refused
-    bool trusts_refusal{false};    ///< `trusts_refusal` was true at that time
-    std::uint8_t resend_count{0};  ///< resends after a broken connection
-    std::vector<relay> relays;
-  };
+  struct leave_state {
+    instant deadline;
+    instant next_ping_at{instant_never};
+    std::uint64_t first_sequence{0};        ///< the sequence number of the first leave ping
+    std::vector<member_ptr> unconfirmed{};  ///< members that have not yet confirmed our leave
 
-  /// A probe on behalf of another member.
-  struct relayed_probe {
-    member_ptr asker;
-    std::uint64_t asker_sequence{0};
-    member_ptr target;
-  };
-
-  /// A `hello` with the purpose `join` or `compare` that we have sent and that may still be answered.
-  struct pending_hello {
-    hello_purpose purpose{};
-    std::string address;
-    instant asked_at;
-    bool was_alone{false};  ///< this participant knew no other member when it asked
-  };
-
-  struct seed {
-    std::string address;
-    bool is_self{false};
-    bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
-    bool is_configured{true};   ///< see `options::configured_seeds`
-  };
-
-  struct join_retry {
-    duration delay;
-    std::uint32_t rounds{0};
-  };
-
-  /// The seeds that have accepted a connection while this participant joins, and have not answered.
-  struct silent_seeds {
-    std::set<std::string, std::less<>> addresses{};
-    instant awaited_until;
-  };
-
-  /// A member has answered a probe only through a relay, so it gets direct pings until it answers one.
-  struct link_check {
-    member_ptr target;
-    instant began_at;
-    instant next_ping_at;
-    bool is_broken{false};  ///< reported in `ready::links`
+    [[nodiscard]] instant next_deadline() const noexcept { return std::min(deadline, next_ping_at); }
   };
 
   // --- protocol.cpp ---
@@ -163,7 +124,6 @@ class participant::protocol {
   void fire(const timer& expired);
   [[nodiscard]] instant next_internal_deadline() const;
   void set_timer(instant deadline, timer_kind kind, std::uint64_t id);
-  [[nodiscard]] duration jittered(duration mean);
 
   [[nodiscard]] header header_to(incarnation to) const noexcept;
   [[nodiscard]] introduction own_introduction() const noexcept;
@@ -184,14 +144,16 @@ class participant::protocol {
   void receive_from_removed(departed::record& from, const message& message);
   void receive_from_member(slot from, const message& message);
   void receive_from_non_member(const message& message);
-  void handle(const member_ptr& from, const ping& ping, std::span<const claim> news);
-  void handle(const member_ptr& from, const ack& answer);
+  void handle(const member_ptr& from, const ping& ping, std::span<const claim> news, merge_result merged);
+  void handle(const member_ptr& from, const ack& answer, merge_result merged);
   void handle(const member_ptr& from, const ping_request& request);
   void handle(const member_ptr& from, const nack& nack);
 
   // --- claims.cpp ---
-  void merge_claim(const claim& claim, claim_source source);
-  void merge_about_self(const claim& claim, claim_source source);
+  /// Stops early if a claim ends this participant.
+  [[nodiscard]] merge_result merge_claims(std::span<const claim> claims, claim_source source);
+  merge_result merge_claim(const claim& claim, claim_source source);
+  [[nodiscard]] merge_result merge_about_self(const claim& claim, claim_source source);
   /// Merges a *final* claim: one that says that a member has left or was removed.
   void merge_final(const claim& claim, claim_source source);
   void merge_about_member(slot index, const claim& claim, claim_source source);
@@ -207,9 +169,6 @@ class participant::protocol {
   void remove(slot index, claim_state state);
   void announce(slot index, incarnation accuser = {});
   void announce_departure(const member_ptr& member, claim_state state);
-  /// Asks a member to prove that it is alive. The local table lists it as alive, but a table received from another
-  /// member lists it as suspect or unreachable.
-  void challenge(const member_ptr& member);
   void refute(std::uint32_t counter);
   /// The claim that refutes a suspicion against this participant.
   [[nodiscard]] claim refutation() const;
@@ -220,17 +179,12 @@ class participant::protocol {
 
   // --- probing.cpp ---
   void probe_next();
-  /// The *ring successor* is the next reachable member after this participant, in the cyclic order of `member::key`.
-  /// The member at `index` becomes the ring successor if it is reachable and closer than the current one.
-  void consider_as_ring_successor(slot index);
-  [[nodiscard]] slot ring_successor();
   /// An urgent probe starts the indirect probes at once, without waiting for the direct one to time out.
   void start_probe(slot index, bool is_urgent, bool is_challenge = false);
   void send_probe(std::uint64_t sequence);
   /// Resends a probe after its connection broke.
   void repeat_probe(std::uint64_t sequence);
   void probe_indirectly(std::uint64_t sequence);
-  void end_probe(std::uint64_t sequence);
   void probe_failed(std::uint64_t sequence);
   /// See `majority_lease::trusts_refusal`. Without keep_majority every refusal counts, because it only makes the member
   /// unreachable, which the member can refute.
@@ -245,19 +199,18 @@ class participant::protocol {
   // --- links.cpp ---
   void begin_link_check(const member_ptr& target);
   void continue_link_check(slot index);
-  void end_link_check(slot index);
 
   // --- tables.cpp ---
   void handle_hello(const message& message, const hello& hello);
   void handle_refused(const refused& answer);
   void handle_digest(const message& message, const digest& digest);
-  void handle_records(const message& message, const records& part);
+  merge_result handle_records(const message& message, const records& part);
   /// Adds the sender as a member if allowed. Returns its slot, or `none`.
   [[nodiscard]] slot admit(const header& from, const introduction& introduction);
   /// `low` and `high` are a bit mask of the buckets to send, as in `records::wanted_low` and `wanted_high`.
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
                   std::uint64_t high, bool wants_reply);
-  [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return pending_hellos_.contains(sequence); }
+  [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return seeds_.find_hello(sequence) != nullptr; }
   void send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose,
                   std::optional<search> sought = {});
   void join_seeds();
@@ -265,10 +218,6 @@ class participant::protocol {
   /// Replaces `options::sync_interval` as the wait for the next `compare_tables`, after a join or if tables differed.
   [[nodiscard]] duration short_sync_interval() const;
   void try_to_heal();
-  /// `lost` may be null.
-  [[nodiscard]] search search_for(const member* lost) const;
-  /// Whether the sender of a `search` belongs to this cluster: the two share a past or a seed.
-  [[nodiscard]] bool is_related(const header& from, const search& sought) const;
   void mark_joined();
 
   // --- endings.cpp ---
@@ -317,47 +266,22 @@ class participant::protocol {
   duration paused_total_{0};
   instant now_;  // `now_with_pauses_` minus `paused_total_`
   std::priority_queue<timer, std::vector<timer>, std::greater<>> timers_;
-  instant next_probe_{instant_never};
   instant next_gossip_{instant_never};
   instant last_gossip_{instant::min()};
-  instant next_challenge_{instant_never};
   instant next_sync_{instant_never};  // when to call `compare_tables`
-  instant next_heal_{instant_never};
-  instant next_join_{instant_never};
-  instant next_leave_{instant_never};
-  instant leave_deadline_{instant_never};
   instant majority_deadline_{instant_never};
   instant last_probes_at_{instant_never};  // when to call `probe_unreachable`
 
   std::uint64_t sequence_;
-  slot ring_successor_{none};          // none: not looked up yet
-  bool is_ring_successor_turn_{true};  // whether the next probe goes to `ring_successor_`
-  std::unordered_map<std::uint64_t, probe> probes_;
-  std::unordered_map<const member*, std::uint64_t> probe_by_target_;
-  std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
-  std::unordered_map<slot, link_check> link_checks_;
+  probe_table probes_{options_, table_};
+  seed_tracker seeds_;
   std::unordered_map<slot, suspicion> suspicions_;
   std::unordered_map<slot, instant> removal_deadlines_;
-  std::vector<member_ptr> challenged_;  // members that a peer's table lists as suspect or unreachable
 
-  std::vector<seed> seeds_;
-  join_retry join_retry_;
-  silent_seeds silent_seeds_;
-  bool may_form_cluster_{true};
-  seed_wait seed_wait_;
-  lost_seeds lost_seeds_{table_};
-  std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
-  std::vector<member_ptr> former_members_;  // removed members; `try_to_heal` keeps contacting their addresses
-
-  std::vector<member_ptr> leave_unconfirmed_;  // members that have not yet confirmed our leave
-  std::uint64_t first_leave_sequence_{0};      // the sequence number of the first leave ping
-  bool was_treated_as_member_{false};          // another member has treated this incarnation as a member
+  std::optional<leave_state> leave_;   // set from `handle_leave` on
+  bool was_treated_as_member_{false};  // another member has treated this incarnation as a member
 
   std::optional<majority_lease> majority_lease_;  // set only with keep_majority
-
-  // These two describe the message that `receive` is handling.
-  bool message_calls_us_unreachable_{false};
-  bool message_accuses_us_{false};  // the message calls us suspect or unreachable
 
   std::uint64_t version_{1};           // rises with each change of the member list
   std::uint64_t reported_version_{1};  // the version at the last `ready::members_changed`

@@ -7,10 +7,6 @@ namespace muster::membership {
 
 namespace {
 
-/// The most pings that this member sends at one time on behalf of other members (`ping_request`). Further requests get
-/// a `nack`.
-constexpr std::size_t relayed_probes_max = 1024;
-
 /// The claim with which the sender announces its own leave, or null.
 const claim* farewell_in(const message& message) {
   if (message.news.empty()) return nullptr;
@@ -28,15 +24,7 @@ void participant::protocol::receive(const message& message) {
     // We sent this message to an address that leads back to this process. For example, a member on another host may
     // advertise an address that this host has too, such as 172.17.0.1. Drop the message: an answer from us would not
     // show that the other member is alive. If the message is a `hello` to a seed, note that the seed is this process.
-    if (const auto* hello_body = std::get_if<hello>(&message.body)) {
-      if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
-        silent_seeds_.addresses.erase(pending->second.address);
-        lost_seeds_.handle_own_call(pending->second.address);
-        for (seed& seed : seeds_) {
-          seed.leads_to_self = seed.leads_to_self || seed.address == pending->second.address;
-        }
-      }
-    }
+    if (const auto* hello_body = std::get_if<hello>(&message.body)) seeds_.handle_own_hello(hello_body->sequence);
     return;
   }
   if (addressee.value() != 0 && addressee != self_->incarnation) {
@@ -47,7 +35,10 @@ void participant::protocol::receive(const message& message) {
   if (const claim* const farewell = farewell_in(message);
       farewell != nullptr && (addressee.value() == 0 || table_.find(from.name, from.incarnation) == none)) {
     const bool is_news = departed_.find(from.name, from.incarnation) == nullptr;
-    if (is_news || addressee.value() == 0) return merge_claim(*farewell, claim_source::news);
+    if (is_news || addressee.value() == 0) {
+      merge_claim(*farewell, claim_source::news);
+      return;
+    }
   }
   if (addressee.value() == 0 && !std::holds_alternative<hello>(message.body)) {
     ++counters_.malformed;
@@ -60,8 +51,6 @@ void participant::protocol::receive(const message& message) {
   } else {
     receive_from_non_member(message);
   }
-  message_accuses_us_ = false;
-  message_calls_us_unreachable_ = false;
 }
 
 void participant::protocol::receive_from_removed(departed::record& from, const message& message) {
@@ -85,13 +74,13 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
 
 void participant::protocol::receive_from_non_member(const message& message) {
   if (const auto* hello_body = std::get_if<hello>(&message.body)) {
-    if (hello_body->search && !is_related(message.from, *hello_body->search)) {
+    if (hello_body->search && !seeds_.is_related(message.from, *hello_body->search, departed_)) {
       ++counters_.other_cluster;
       return;
     }
     handle_hello(message, *hello_body);
     // The caller may have lost this seed. Its table then names the running cluster, and ends the wait.
-    if (hello_body->purpose != hello_purpose::compare || now_with_pauses_ >= seed_wait_.end()) return;
+    if (hello_body->purpose != hello_purpose::compare || now_with_pauses_ >= seeds_.wait().end()) return;
     if (const slot caller = table_.find(message.from.name, message.from.incarnation); caller != none) {
       send_hello(table_.at(caller).member, /*address=*/{}, hello_purpose::join);
     }
@@ -119,11 +108,8 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   if (majority_lease_ && std::ranges::find(message.news, established_mark) != message.news.end()) {
     majority_lease_->set_says_established(from);
   }
-  table_.prefetch(message.news);
-  for (const claim& claim : message.news) {
-    merge_claim(claim, claim_source::news);
-    if (phase_ == phase::ended) return;
-  }
+  merge_result merged = merge_claims(message.news, claim_source::news);
+  if (phase_ == phase::ended) return;
   std::visit(
       [&](const auto& content) {
         using kind = std::decay_t<decltype(content)>;
@@ -134,11 +120,13 @@ void participant::protocol::receive_from_member(slot from, const message& messag
         } else if constexpr (std::is_same_v<kind, digest>) {
           handle_digest(message, content);
         } else if constexpr (std::is_same_v<kind, records>) {
-          handle_records(message, content);
+          merged |= handle_records(message, content);
         } else if constexpr (std::is_same_v<kind, removed_notice>) {
           handle_removed_notice(message, content, /*sender_is_removed=*/false);
         } else if constexpr (std::is_same_v<kind, ping>) {
-          handle(sender, content, message.news);
+          handle(sender, content, message.news, merged);
+        } else if constexpr (std::is_same_v<kind, ack>) {
+          handle(sender, content, merged);
         } else if constexpr (!std::is_same_v<kind, gossip>) {
           handle(sender, content);
         }
@@ -147,15 +135,16 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   // If the message calls us suspect or unreachable, the sender may have missed our refutation, and gossip may have
   // stopped repeating it. So send the refutation again. If the message is a ping, this is unnecessary, because the
   // `ack` carries the refutation.
-  if (message_accuses_us_ && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
+  if (merged.accuses_us && phase_ != phase::ended && !std::holds_alternative<ping>(message.body)) {
     send(sender, gossip{}, traffic::gossip, refutation());
   }
 }
 
-void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> news) {
+void participant::protocol::handle(const member_ptr& from, const ping& ping, std::span<const claim> news,
+                                   merge_result merged) {
   const auto corrections = majority_lease_ ? record_ping_and_list_corrections(*from, news) : std::vector<claim>{};
   send(from, ack{.sequence = ping.sequence}, traffic::probe,
-       message_accuses_us_ ? std::optional{refutation()} : std::nullopt, corrections);
+       merged.accuses_us ? std::optional{refutation()} : std::nullopt, corrections);
 }
 
 claim participant::protocol::refutation() const {
@@ -167,36 +156,33 @@ claim participant::protocol::refutation() const {
           .meta = self_->meta};
 }
 
-void participant::protocol::handle(const member_ptr& from, const ack& answer) {
+void participant::protocol::handle(const member_ptr& from, const ack& answer, merge_result merged) {
   if (const slot index = table_.find(*from); index != none) {
-    end_link_check(index);
+    probes_.end_link_check(index, out_.links);
     if (majority_lease_) {
-      majority_lease_->handle_answer(index, answer.sequence, message_calls_us_unreachable_, now_with_pauses_);
+      majority_lease_->handle_answer(index, answer.sequence, merged.calls_us_unreachable, now_with_pauses_);
     }
   }
-  if (const auto found_relayed = relayed_probes_.find(answer.sequence); found_relayed != relayed_probes_.end()) {
-    if (*found_relayed->second.target == *from) {
-      const relayed_probe relayed = found_relayed->second;
-      relayed_probes_.erase(found_relayed);
-      send(relayed.asker, ack{.sequence = relayed.asker_sequence}, traffic::probe);
+  if (const auto* relayed = probes_.find_relayed(answer.sequence)) {
+    if (*relayed->target == *from) {
+      send(relayed->asker, ack{.sequence = relayed->asker_sequence}, traffic::probe);
+      probes_.end_relayed(answer.sequence);
     }
     return;
   }
-  if (phase_ == phase::leaving && answer.sequence >= first_leave_sequence_) {
-    std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return *member == *from; });
-    if (leave_unconfirmed_.empty()) continue_leave();
+  if (phase_ == phase::leaving && answer.sequence >= leave_->first_sequence) {
+    std::erase_if(leave_->unconfirmed, [&](const member_ptr& member) { return *member == *from; });
+    if (leave_->unconfirmed.empty()) continue_leave();
     return;
   }
-  if (const auto found = probes_.find(answer.sequence); found != probes_.end()) {
-    const member_ptr target = found->second.target;
-    const bool was_hello = found->second.is_hello;
-    end_probe(answer.sequence);
+  if (const auto answered = probes_.take(answer.sequence)) {
+    const member_ptr& target = answered->target;
     awareness_.lower_score();
     if (*target != *from) begin_link_check(target);
     // If we consider the target suspect or unreachable, the target must hear this claim in order to refute it. A
     // `hello` carries no claims, so send a ping as well.
     if (const slot index = table_.find(*target);
-        was_hello && index != none && table_.at(index).state != claim_state::alive) {
+        answered->is_hello && index != none && table_.at(index).state != claim_state::alive) {
       start_probe(index, /*is_urgent=*/false);
     }
   }
@@ -208,13 +194,13 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
     return;
   }
   const slot index = table_.find(request.name, request.incarnation);
-  if (index == none || relayed_probes_.size() >= relayed_probes_max) {
+  if (index == none || !probes_.can_relay()) {
     send(from, nack{.sequence = request.sequence, .refused = false}, traffic::probe);
     return;
   }
   const std::uint64_t sequence = ++sequence_;
   const member_ptr target = table_.at(index).member;
-  relayed_probes_.emplace(sequence, relayed_probe{.asker = from, .asker_sequence = request.sequence, .target = target});
+  probes_.add_relayed(sequence, {.asker = from, .asker_sequence = request.sequence, .target = target});
   if (table_.at(index).knows_us) {
     send(target, ping{.sequence = sequence}, traffic::probe);
   } else {
@@ -227,11 +213,7 @@ void participant::protocol::handle(const member_ptr& from, const ping_request& r
 }
 
 void participant::protocol::handle(const member_ptr& from, const nack& nack) {
-  const auto found = probes_.find(nack.sequence);
-  if (found == probes_.end()) return;
-  for (relay& relay : found->second.relays) {
-    if (*relay.member == *from) relay.reply = nack.refused ? relay::answer::refused : relay::answer::nacked;
-  }
+  probes_.handle_nack(*from, nack);
   conclude_if_refused(nack.sequence);
 }
 

@@ -1,14 +1,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/membership/jitter.hpp"
 #include "muster/membership/protocol.hpp"
 
 namespace muster::membership {
 
 namespace {
-
-constexpr duration hello_lifetime = std::chrono::seconds{30};
-constexpr std::size_t pending_hellos_max = 256;
 
 /// An upper bound on the size of a `records` message without its claims. The terms are the sizes of the encoded fields.
 constexpr std::size_t records_overhead_bytes =
@@ -22,21 +20,14 @@ bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t lo
   return (((bucket < 64 ? low : high) >> (bucket % 64)) & 1U) != 0;
 }
 
-std::uint64_t key_of_text(std::string_view text) { return identity_key(text, incarnation{0}); }
-
 }  // namespace
 
 // --- asking ---
 
 void participant::protocol::send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose,
                                        std::optional<search> sought) {
-  std::erase_if(pending_hellos_, [&](const auto& entry) { return entry.second.asked_at + hello_lifetime <= now_; });
-  if (pending_hellos_.size() >= pending_hellos_max) return;
+  if (!seeds_.add_hello(sequence_ + 1, purpose, to ? to->address : address, now_)) return;
   const std::uint64_t sequence = ++sequence_;
-  pending_hellos_.emplace(sequence, pending_hello{.purpose = purpose,
-                                                  .address = to ? to->address : address,
-                                                  .asked_at = now_,
-                                                  .was_alone = table_.size() == 1});
   // `root` is the hash of our whole table. The receiver may not know us as a member yet, so we attach no news (recent
   // claims about members, which other messages carry along).
   send_without_news(to, address, incarnation{},
@@ -49,49 +40,22 @@ void participant::protocol::send_hello(const member_ptr& to, const std::string& 
 }
 
 void participant::protocol::join_seeds() {
-  next_join_ = instant_never;
-  if (!options_.invited_by.empty() && phase_ == phase::joining) {
-    send_hello(nullptr, options_.invited_by, hello_purpose::join);
-    if (join_retry_.rounds == 0) {  // the first round asks only the member that invited us
-      ++join_retry_.rounds;
-      next_join_ = now_ + join_retry_.delay;
-      return;
-    }
-  }
-  bool has_asked_seed = false;
-  bool may_start_cluster = seeds_.empty();
-  for (const seed& seed : seeds_) {
-    may_start_cluster = may_start_cluster || seed.is_self || seed.leads_to_self;
-    if (seed.is_self) continue;
-    send_hello(nullptr, seed.address, hello_purpose::join);
-    has_asked_seed = true;
-  }
-  // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
-  // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
-  const bool has_silent_seed = !silent_seeds_.addresses.empty() && now_ < silent_seeds_.awaited_until;
-  const bool awaits_seed = may_start_cluster && (has_silent_seed || !may_form_cluster_);
-  if (!has_asked_seed || (may_start_cluster && join_retry_.rounds > 0 && !awaits_seed)) {
-    mark_joined();
-    if (!has_asked_seed) return;
-  }
-  ++join_retry_.rounds;
-  if (phase_ == phase::joining) {
-    next_join_ = now_ + jittered(join_retry_.delay);
-    if (!awaits_seed) join_retry_.delay = std::min(options_.join_retry_max, 2 * join_retry_.delay);
-  }
+  const auto round = seeds_.next_join_round(now_);
+  for (const std::string& address : round.addresses) send_hello(nullptr, address, hello_purpose::join);
+  if (round.starts_cluster) mark_joined();
 }
 
 void participant::protocol::handle_connection_accepted(std::string_view address, instant now) {
   advance(now);
-  if (phase_ == phase::joining && now_ < silent_seeds_.awaited_until) silent_seeds_.addresses.emplace(address);
+  if (phase_ == phase::joining) seeds_.handle_connection_accepted(address, now_);
 }
 
 void participant::protocol::mark_joined() {
   if (phase_ != phase::joining) return;
   phase_ = phase::joined;
-  next_join_ = instant_never;
+  seeds_.stop_joining();
   out_.joined = true;
-  lost_seeds_.review(now_);
+  seeds_.review_lost_seeds(now_);
 }
 
 duration participant::protocol::short_sync_interval() const {
@@ -101,7 +65,7 @@ duration participant::protocol::short_sync_interval() const {
 }
 
 void participant::protocol::compare_tables() {
-  next_sync_ = now_ + jittered(options_.sync_interval);
+  next_sync_ = now_ + jittered(random_, options_.sync_interval);
   if (phase_ == phase::leaving) return;
   const slot index =
       table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::alive; });
@@ -109,7 +73,7 @@ void participant::protocol::compare_tables() {
 }
 
 void participant::protocol::try_to_heal() {
-  next_heal_ = now_ + jittered(options_.heal_interval);
+  seeds_.schedule_heal(now_);
   if (phase_ == phase::leaving) return;
   // Try one unreachable member, one address of a removed member, and one seed. If we picked just one target from all
   // three groups together, the largest group would get nearly all attempts.
@@ -117,50 +81,13 @@ void participant::protocol::try_to_heal() {
     const slot index =
         table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::unreachable; });
     const member_ptr& lost = table_.at(index).member;
-    send_hello(lost, /*address=*/{}, hello_purpose::compare, search_for(lost.get()));
+    send_hello(lost, /*address=*/{}, hello_purpose::compare, seeds_.search_for(lost.get()));
   }
-  while (!former_members_.empty()) {
-    std::swap(former_members_[random_.below(former_members_.size())], former_members_.back());
-    if (!former_members_.back()->address.empty() && table_.find_address(former_members_.back()->address) == none) {
-      send_hello(nullptr, former_members_.back()->address, hello_purpose::compare,
-                 search_for(former_members_.back().get()));
-      break;
-    }
-    former_members_.pop_back();  // it has no address, or a current member has taken the address
+  if (const auto call = seeds_.pick_former_member()) {
+    send_hello(nullptr, call->address, hello_purpose::compare, call->sought);
   }
-  if (phase_ == phase::joined && !seeds_.empty()) {
-    const seed& seed = seeds_[random_.below(seeds_.size())];
-    if (!seed.is_self && table_.find_address(seed.address) == none) {
-      send_hello(nullptr, seed.address, hello_purpose::compare,
-                 seed.is_configured ? std::nullopt : std::optional{search_for(/*lost=*/nullptr)});
-    }
-  }
-}
-
-search participant::protocol::search_for(const member* lost) const {
-  search out;
-  if (lost != nullptr) out = {.lost_key = lost->key, .lost_name = key_of_text(lost->name)};
-  for (const seed& seed : seeds_) {
-    if (seed.is_configured) out.seeds.push_back(key_of_text(seed.address));
-  }
-  return out;
-}
-
-bool participant::protocol::is_related(const header& from, const search& sought) const {
-  // After a rejoin this process has another incarnation. One that has just started may only have the same name.
-  bool shares_past =
-      sought.lost_key == self_->key || (!options_.has_just_started && sought.lost_name == key_of_text(self_->name));
-  const std::uint64_t caller_key = identity_key(from.name, from.incarnation);
-  const auto compare = [&](const member& known) {
-    shares_past = shares_past || known.key == sought.lost_key || known.key == caller_key;
-  };
-  table_.for_each([&](slot index) { compare(*table_.at(index).member); });
-  departed_.for_each([&](const departed::record& record) { compare(*record.member); });
-  for (const member_ptr& former : former_members_) compare(*former);
-  return shares_past || std::ranges::any_of(seeds_, [&](const seed& seed) {
-           return seed.is_configured &&
-                  std::ranges::find(sought.seeds, key_of_text(seed.address)) != sought.seeds.end();
-         });
+  if (phase_ != phase::joined) return;
+  if (const auto call = seeds_.pick_seed()) send_hello(nullptr, call->address, hello_purpose::compare, call->sought);
 }
 
 // --- answering ---
@@ -192,7 +119,7 @@ void participant::protocol::handle_hello(const message& message, const hello& he
     return;
   }
   const bool would_form_cluster = phase_ == phase::joining && hello.purpose == hello_purpose::join;
-  if (phase_ == phase::leaving || (would_form_cluster && !may_form_cluster_)) {
+  if (phase_ == phase::leaving || (would_form_cluster && !seeds_.may_form_cluster())) {
     return;  // the newcomer retries and reaches another member
   }
   const slot index = admit(message.from, hello.sender);
@@ -222,13 +149,10 @@ void participant::protocol::handle_hello(const message& message, const hello& he
 }
 
 void participant::protocol::handle_refused(const refused& answer) {
-  const auto pending = pending_hellos_.find(answer.sequence);
-  if (pending == pending_hellos_.end()) return;
-  join_refusal out{.address = pending->second.address, .reason = answer.reason, .message = {}};
-  lost_seeds_.handle_answer(pending->second.address, /*member_address=*/{});
-  pending_hellos_.erase(pending);
-  silent_seeds_.addresses.erase(out.address);
-  silent_seeds_.addresses.erase(std::string{answer.sender.address});
+  const auto* pending = seeds_.find_hello(answer.sequence);
+  if (pending == nullptr) return;
+  join_refusal out{.address = pending->address, .reason = answer.reason, .message = {}};
+  seeds_.handle_refused(answer);
   switch (answer.reason) {
     case refusal::other_cluster:
       out.message = fmt::format(
@@ -250,9 +174,9 @@ void participant::protocol::handle_refused(const refused& answer) {
 }
 
 void participant::protocol::handle_digest(const message& message, const digest& digest) {
-  const auto pending = pending_hellos_.find(digest.sequence);
-  if (pending == pending_hellos_.end() || digest.sender.cluster != options_.cluster) return;
-  lost_seeds_.handle_answer(pending->second.address, digest.sender.address);
+  const auto* pending = seeds_.find_hello(digest.sequence);
+  if (pending == nullptr || digest.sender.cluster != options_.cluster) return;
+  seeds_.handle_answer(*pending, digest.sender.address);
   const slot index = admit(message.from, digest.sender);
   if (index == none || digest.buckets.empty()) return;
   const std::size_t count = digest.buckets.size();
@@ -264,37 +188,34 @@ void participant::protocol::handle_digest(const message& message, const digest& 
   }
   if (low != 0 || high != 0) {
     // While tables differ, compare more often, each time with a random member.
-    next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
+    next_sync_ = std::min(next_sync_, now_ + jittered(random_, short_sync_interval()));
     send_table(member_ptr{table_.at(index).member}, digest.sequence, count, low, high, /*wants_reply=*/true);
   }
 }
 
-void participant::protocol::handle_records(const message& message, const records& part) {
-  const auto pending = pending_hellos_.find(part.sequence);
-  const bool is_answer = pending != pending_hellos_.end();
+participant::protocol::merge_result participant::protocol::handle_records(const message& message, const records& part) {
+  const auto* pending = seeds_.find_hello(part.sequence);
+  const bool is_answer = pending != nullptr;
   if (part.sender.cluster != options_.cluster) {
     ++counters_.other_cluster;
-    return;
+    return {};
   }
-  if (is_answer) lost_seeds_.handle_answer(pending->second.address, part.sender.address);
-  const bool is_join = is_answer && pending->second.purpose == hello_purpose::join;
-  const bool was_alone = is_join && pending->second.was_alone;
+  if (is_answer) seeds_.handle_answer(*pending, part.sender.address);
+  const bool is_join = is_answer && pending->purpose == hello_purpose::join;
+  const bool was_alone = is_join && pending->was_alone;
   const slot index = admit(message.from, part.sender);
-  if (index == none) return;
+  if (index == none) return {};
   was_treated_as_member_ = true;
   const member_ptr sender = table_.at(index).member;
-  table_.prefetch(part.table);
-  for (const claim& claim : part.table) {
-    merge_claim(claim, was_alone ? claim_source::own_join : claim_source::table);
-    if (phase_ == phase::ended) return;
-  }
+  const merge_result merged = merge_claims(part.table, was_alone ? claim_source::own_join : claim_source::table);
+  if (phase_ == phase::ended) return merged;
   if (is_join) {
     // The received table may lack members that joined at the same moment, so compare tables soon.
-    next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
+    next_sync_ = std::min(next_sync_, now_ + jittered(random_, short_sync_interval()));
   }
   if (is_join && part.is_last) {
-    seed_wait_.handle_answer(part.table, now_with_pauses_);
-    out_.answered_seeds.push_back({sender, seed_wait_.end()});
+    seeds_.handle_join_table(part.table, now_with_pauses_);
+    out_.answered_seeds.push_back({sender, seeds_.wait().end()});
   }
   if (part.bucket_count != 0) {  // the sender asks for some buckets of our table in return
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
@@ -302,6 +223,7 @@ void participant::protocol::handle_records(const message& message, const records
     // We already knew other members, so this join merges two clusters. The other cluster needs our table too.
     send_hello(sender, /*address=*/{}, hello_purpose::compare);
   }
+  return merged;
 }
 
 void participant::protocol::send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count,
@@ -342,7 +264,7 @@ void participant::protocol::send_table(const member_ptr& to, std::uint64_t seque
            .ttl_s = static_cast<std::uint32_t>(ttl_s)});
     }
   });
-  if (const auto mark = seed_wait_.mark(now_with_pauses_)) put(*mark);
+  if (const auto mark = seeds_.wait().mark(now_with_pauses_)) put(*mark);
   part.is_last = true;
   if (wants_reply) {
     part.bucket_count = static_cast<std::uint8_t>(bucket_count);

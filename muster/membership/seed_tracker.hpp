@@ -1,0 +1,136 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/membership/departed.hpp"
+#include "muster/membership/lost_seeds.hpp"
+#include "muster/membership/member.hpp"
+#include "muster/membership/member_table.hpp"
+#include "muster/membership/messages.hpp"
+#include "muster/membership/options.hpp"
+#include "muster/membership/seed_wait.hpp"
+
+namespace muster::membership {
+
+/// Decides which addresses a participant calls, and when, to join a cluster or to heal a partition. It owns the seeds,
+/// the former members and the pending hellos. The caller sends the messages. Internal to this folder.
+class seed_tracker {
+ public:
+  /// A `hello` with the purpose `join` or `compare` that we have sent and that may still be answered.
+  struct pending_hello {
+    hello_purpose purpose{};
+    std::string address;
+    instant asked_at;
+    bool was_alone{false};  ///< this participant knew no other member when it asked
+  };
+
+  struct join_round {
+    std::vector<std::string> addresses;
+    bool starts_cluster{false};  ///< after these calls, the participant counts as joined without an answer
+  };
+
+  struct heal_call {
+    std::string address;
+    std::optional<search> sought;
+  };
+
+  seed_tracker(const options& options, const member_table& table, prng& random, instant now);
+
+  [[nodiscard]] instant next_deadline() const noexcept {
+    return std::min({next_join_, next_heal_, lost_seeds_.next_deadline()});
+  }
+
+  // --- joining ---
+  void set_may_form_cluster(bool is_allowed) noexcept { may_form_cluster_ = is_allowed; }
+  [[nodiscard]] bool may_form_cluster() const noexcept { return may_form_cluster_; }
+  [[nodiscard]] bool is_join_due(instant now) const noexcept { return next_join_ <= now; }
+  /// Call it only while joining. Schedules another round, unless this one starts a cluster.
+  [[nodiscard]] join_round next_join_round(instant now);
+  void stop_joining() noexcept { next_join_ = instant_never; }
+  void handle_connection_accepted(std::string_view address, instant now);
+  void handle_connection_refused(std::string_view address) { silent_seeds_.addresses.erase(std::string{address}); }
+  /// See `seed_wait::handle_answer`. Unlike the other times here, those of the wait include pauses of the process.
+  void handle_join_table(std::span<const claim> table, instant now) { seed_wait_.handle_answer(table, now); }
+  [[nodiscard]] const seed_wait& wait() const noexcept { return seed_wait_; }
+
+  // --- pending hellos ---
+  /// Returns false if too many hellos are pending. The caller must then not send this one.
+  [[nodiscard]] bool add_hello(std::uint64_t sequence, hello_purpose purpose, const std::string& address, instant now);
+  [[nodiscard]] const pending_hello* find_hello(std::uint64_t sequence) const;
+  /// The hello stays pending, because an answer may have several parts.
+  void handle_answer(const pending_hello& pending, std::string_view member_address);
+  /// Removes the pending hello.
+  void handle_refused(const refused& answer);
+  /// Our hello has reached this process itself.
+  void handle_own_hello(std::uint64_t sequence);
+  [[nodiscard]] std::set<std::string> called_non_members() const;
+  void clear_hellos() noexcept { pending_hellos_.clear(); }
+
+  // --- lost seeds; see `lost_seeds` ---
+  void handle_connection_lost(std::string_view address, instant now) {
+    lost_seeds_.handle_connection_lost(address, now);
+  }
+  void review_lost_seeds(instant now) { lost_seeds_.review(now); }
+  [[nodiscard]] std::vector<std::string> take_due_lost_seeds(instant now) { return lost_seeds_.take_due(random_, now); }
+  /// A lost seed is called often, so its hellos expire early, after `lost_seeds::call_lifetime`.
+  void expire_calls_to(std::string_view address, instant now);
+
+  // --- healing ---
+  void schedule_heal(instant now);
+  [[nodiscard]] bool is_heal_due(instant now) const noexcept { return next_heal_ <= now; }
+  /// Remembers a removed member, which may still be alive behind a partition.
+  void add_former_member(const member_ptr& member);
+  [[nodiscard]] std::optional<heal_call> pick_former_member();
+  /// Draws one seed. Returns nothing if that seed is a member.
+  [[nodiscard]] std::optional<heal_call> pick_seed();
+  /// `lost` may be null.
+  [[nodiscard]] search search_for(const member* lost) const;
+  /// Whether the sender of a `search` belongs to this cluster: the two share a past or a seed.
+  [[nodiscard]] bool is_related(const header& from, const search& sought, const departed& departed_members) const;
+
+ private:
+  struct seed {
+    std::string address;
+    bool is_self{false};
+    bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
+    bool is_configured{true};   ///< see `options::configured_seeds`
+  };
+
+  struct join_retry {
+    duration delay;
+    std::uint32_t rounds{0};
+  };
+
+  /// The seeds that have accepted a connection while this participant joins, and have not answered.
+  struct silent_seeds {
+    std::set<std::string, std::less<>> addresses{};
+    instant awaited_until;
+  };
+
+  const options& options_;
+  const member_table& table_;
+  prng& random_;
+  instant next_join_{instant_never};
+  instant next_heal_{instant_never};
+  std::vector<seed> seeds_;
+  join_retry join_retry_;
+  silent_seeds silent_seeds_;
+  bool may_form_cluster_{true};
+  seed_wait seed_wait_;
+  lost_seeds lost_seeds_{table_};
+  std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
+  std::vector<member_ptr> former_members_;  // removed members
+};
+
+}  // namespace muster::membership
