@@ -24,7 +24,8 @@ struct options {
   std::string user{};           ///< for etcd
   std::string password_file{};  ///< for etcd
   std::string token_file{};     ///< for Kubernetes; without `cert_file`, the default is the service account's
-  duration timeout{std::chrono::seconds{1}};  ///< for each endpoint that a call tries
+  /// For each request to an endpoint. If it is left at this default, it is limited to a third of the lease.
+  duration timeout{std::chrono::seconds{2}};
 
   friend bool operator==(const options&, const options&) = default;
 };

@@ -198,7 +198,7 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
 }
 
 /// Fills the fields that the program has left at their defaults. Returns the name of a setting that is set, if any.
-std::string_view read_arbiter_settings(config::property_reader& reader, arbiter::options& settings) {
+std::string_view read_arbiter_settings(config::property_reader& reader, arbiter::options& settings, duration lease) {
   std::string_view set_name;
   const auto read_text = [&](std::string_view short_name, std::string& setting) {
     std::string property;
@@ -218,7 +218,7 @@ std::string_view read_arbiter_settings(config::property_reader& reader, arbiter:
   read_text("arbiter.password-file", settings.password_file);
   read_text("arbiter.token-file", settings.token_file);
   settings.endpoints = split_trimmed(endpoints, ",");
-  duration timeout = settings.timeout;
+  duration timeout = std::min(settings.timeout, lease / 3);
   reader.time("arbiter.timeout", timeout);
   if (settings.timeout == arbiter::options{}.timeout) settings.timeout = timeout;
   return set_name;
@@ -337,7 +337,8 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   properties.time("slow-turn", slow_turn);
   if (slow_turn != duration{0}) out.slow_turn = slow_turn;
   out.arbiter = std::move(settings.arbiter);
-  const auto arbiter_setting = read_arbiter_settings(properties, out.arbiter);
+  if (settings.arbiter_lease) out.node.arbiter_lease = *settings.arbiter_lease;
+  const auto arbiter_setting = read_arbiter_settings(properties, out.arbiter, out.node.arbiter_lease);
   properties.skip("receptionist.");
   properties.refuse_unknown(fmt::format("receptionist.* and {}", fmt::join(properties.known_names(), ", ")));
   if (!properties.outcome()) return fail(properties.outcome().error());
@@ -370,7 +371,6 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
   if (settings.rejoin) out.node.rejoin = *settings.rejoin;
   if (settings.holds_readiness) out.node.holds_readiness = true;
-  if (settings.arbiter_lease) out.node.arbiter_lease = *settings.arbiter_lease;
   if (!settings.meta.empty()) out.node.meta = std::move(settings.meta);
   if (!settings.roles.empty()) out.node.roles = std::move(settings.roles);
 

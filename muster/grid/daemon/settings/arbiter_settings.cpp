@@ -1,5 +1,7 @@
 #include "muster/grid/daemon/settings/arbiter_settings.hpp"
 
+#include <algorithm>
+
 #include "muster/base/ascii.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
 
@@ -17,6 +19,9 @@ result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::
                        .password_file = reader.text("Muster.Registry.Arbiter.PasswordFile"),
                        .token_file = reader.text("Muster.Registry.Arbiter.TokenFile"),
                        .timeout = reader.milliseconds("Muster.Registry.Arbiter.Timeout")};
+  if (!reader.is_set("Muster.Registry.Arbiter.Timeout")) {
+    out.timeout = std::min<duration>(out.timeout, reader.milliseconds("Muster.Registry.TakeoverTimeout") / 3);
+  }
   if (!reader.outcome()) return fail(reader.outcome().error());
   if (out.kind.empty()) {
     if (out.endpoints.empty()) return out;

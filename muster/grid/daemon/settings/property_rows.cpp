@@ -203,8 +203,10 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.Arbiter.PasswordFile", path, "", 0, 0, supported, "File with that user's password.", ""},
     {"Muster.Registry.Arbiter.TokenFile", path, "", 0, 0, supported,
      "File with the token for Kubernetes, which may be replaced at any time. The default is the pod's.", ""},
-    {"Muster.Registry.Arbiter.Timeout", milliseconds, "1000", 10, 60'000, supported,
-     "How long a call waits for each of the arbiter's endpoints.", ""},
+    {"Muster.Registry.Arbiter.Timeout", milliseconds, "2000", 10, 60'000, supported,
+     "How long a request waits for each of the arbiter's endpoints. The default is limited to a third of "
+     "Muster.Registry.TakeoverTimeout.",
+     ""},
     {"Muster.Registry.TakeoverTimeout", milliseconds, "5000", 500, ms_per_hour, supported,
      "With an arbiter: automatic failover begins when the master has not renewed the record for this long. Give all "
      "replicas the same value.",

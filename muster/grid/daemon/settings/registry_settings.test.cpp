@@ -60,6 +60,13 @@ std::string refusal_of(const property_map& properties, const start_options& star
   return parsed ? "not refused" : parsed.error().message;
 }
 
+TEST(registry_settings, limit_only_the_default_arbiter_timeout_to_a_third_of_the_takeover_timeout) {
+  const auto timeout_with = [](const std::string& line) { return settings_of(master_with(line)).arbiter.timeout; };
+  EXPECT_EQ(timeout_with(""), 1666ms);
+  EXPECT_EQ(timeout_with("Muster.Registry.TakeoverTimeout=30000"), 2s);
+  EXPECT_EQ(timeout_with("Muster.Registry.Arbiter.Timeout=2000"), 2s);
+}
+
 // The two examples in the chapter "Registry Replication" of Ice's manual, unchanged.
 
 TEST(registry_settings, accept_the_master_example_of_the_ice_manual) {
