@@ -35,6 +35,7 @@ void arbitration::handle_reachable(std::set<actor_node> members) {
 
 void arbitration::handle_leave(instant now) {
   wants_lease_ = false;
+  left_at_ = now;
   release_by_ = now + release_timeout;
   give_up_entry(now);
   refresh();
@@ -50,6 +51,10 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   const bool is_conflict = !answer && answer.error().code == errc::conflict;
   const duration pause = is_conflict ? std::chrono::milliseconds{random_.below(conflict_backoff_ms_max)} : interval();
   next_call_at_ = std::min(next_call_at_, now + pause);
+  // The removal takes several calls. If it is abandoned, the other hosts must wait for a whole lease.
+  if ((answer || is_conflict) && is_releasing(now)) {
+    release_by_ = std::min(now + release_timeout, left_at_ + release_time_max);
+  }
   if (is_conflict) return;
   if (!answer) return set_failure(answer.error().message);
   auto parsed = answer->value.empty() ? roster{} : parse_roster(answer->value);

@@ -22,8 +22,9 @@ namespace muster::cluster {
 /// lease, the later to enter knows the other, even if they are in different clusters.
 class arbitration {
  public:
-  /// How long a leaving node tries to remove its entry.
+  /// How long a leaving node waits for each answer while it removes its entry, and for all of them together.
   static constexpr duration release_timeout = std::chrono::seconds{2};
+  static constexpr duration release_time_max = std::chrono::seconds{4};
 
   arbitration(duration lease, prng& random) noexcept : lease_{lease}, random_{random} {}
 
@@ -50,7 +51,7 @@ class arbitration {
   [[nodiscard]] std::uint64_t answered_call() const noexcept { return answered_call_; }
   /// The nodes whose consent this node needs under its lease, even if it does not reach them.
   [[nodiscard]] std::set<actor_node> possible_owners() const;
-  /// True after `handle_leave`, until the entry is gone or `release_timeout` has passed.
+  /// True after `handle_leave`, until the entry is gone or the time for its removal is up.
   [[nodiscard]] bool is_releasing(instant now) const noexcept { return may_be_listed_ && now < release_by_; }
   /// Why the node has no lease; empty if it wants none.
   [[nodiscard]] std::string obstacle() const;
@@ -87,6 +88,7 @@ class arbitration {
   bool may_be_listed_{false};
   instant expiry_{instant::min()};
   instant release_by_{instant::min()};
+  instant left_at_{};
 
   arbiter::record record_;
   roster roster_;                           // parsed from `record_`

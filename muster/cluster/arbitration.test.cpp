@@ -135,5 +135,24 @@ TEST_F(arbitrated_node, leaves_in_time_although_the_arbiter_is_silent) {
   EXPECT_FALSE(core_.is_releasing(now_ + arbitration::release_timeout));
 }
 
+TEST_F(arbitrated_node, does_not_leave_its_entry_behind_at_a_slow_arbiter) {
+  auto call = next_call();
+  core_.handle_leave(now_);
+  for (; !call.replacement; call = next_call()) core_.handle_answer(record_, now_ += 1200ms);
+  EXPECT_TRUE(core_.is_releasing(now_ + 1200ms));
+  store(call.replacement->value);
+  EXPECT_TRUE(stored().entries.empty());
+}
+
+TEST_F(arbitrated_node, leaves_in_time_although_each_write_conflicts) {
+  const result<arbiter::record> conflict = fail(errc::conflict, "changed");
+  core_.handle_leave(now_);
+  for (const instant end = now_ + arbitration::release_time_max; now_ < end;) {
+    const bool is_write = next_call().replacement.has_value();
+    core_.handle_answer(is_write ? conflict : record_, now_ += 100ms);
+  }
+  EXPECT_FALSE(core_.is_releasing(now_));
+}
+
 }  // namespace
 }  // namespace muster::cluster
