@@ -111,7 +111,7 @@ result<void> replica_setup::apply() {
     host_options.user_accounts = *std::move(accounts);
   }
   if (!settings.arbiter.kind.empty() && !settings.start.read_only) {
-    auto port = arbiter::connect(settings.arbiter);
+    auto port = arbiter::connect(settings.arbiter, settings.replication.takeover_timeout);
     if (!port) {
       return fail(port.error().code, "Muster.Registry.Arbiter={}: {}", settings.arbiter.kind, port.error().message);
     }

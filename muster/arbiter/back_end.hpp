@@ -14,19 +14,22 @@ struct stored_record {
   std::string precondition{};  ///< what the back end must send to replace exactly this version
 };
 
-/// The protocol of one kind of arbiter, spoken to one endpoint. The calls block.
+/// The protocol of one kind of arbiter, spoken to one endpoint. The calls block, for at most `options::timeout` for
+/// each request that they need.
 class back_end {
  public:
   virtual ~back_end() = default;
 
-  [[nodiscard]] virtual result<stored_record> read(instant deadline) = 0;
+  [[nodiscard]] virtual result<stored_record> read() = 0;
   /// Fails with `conflict` if the record is no longer `current`. Only after `outcome_unknown` may it have written.
-  [[nodiscard]] virtual result<stored_record> replace(const stored_record& current, const std::string& value,
-                                                      instant deadline) = 0;
+  [[nodiscard]] virtual result<stored_record> replace(const stored_record& current, const std::string& value) = 0;
+  /// The `Retry-After` of the latest response, or zero if there was none since this was last called.
+  [[nodiscard]] virtual duration take_retry_after() = 0;
 };
 
 /// `settings` come from `complete_options`. `client` must outlive the back end.
-[[nodiscard]] std::unique_ptr<back_end> make_etcd_back_end(const options& settings, http_client& client);
+[[nodiscard]] std::unique_ptr<back_end> make_etcd_back_end(const options& settings, duration lease,
+                                                           http_client& client);
 [[nodiscard]] std::unique_ptr<back_end> make_kubernetes_back_end(const options& settings, http_client& client);
 
 }  // namespace muster::arbiter

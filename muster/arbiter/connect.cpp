@@ -6,9 +6,11 @@
 #include <thread>
 
 #include "muster/arbiter/failover.hpp"
+#include "muster/arbiter/retry_policy.hpp"
 #include "muster/arbiter/settings.hpp"
 #include "muster/config/arbiter_connector.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/entropy.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::arbiter {
@@ -17,8 +19,10 @@ namespace {
 /// Makes the blocking calls of a `failover` on a thread.
 class threaded_port final : public port {
  public:
-  threaded_port(const options& settings, std::vector<std::unique_ptr<http_client>> clients)
-      : wait_max_{settings.timeout * std::ssize(clients)}, failover_{settings, std::move(clients)} {
+  threaded_port(const options& settings, duration lease, std::vector<std::unique_ptr<http_client>> clients)
+      : wait_max_{settings.timeout * std::ssize(clients)},
+        failover_{settings, lease, std::move(clients)},
+        backoff_{lease, os::entropy_seed()} {
     const os::scoped_signal_block no_signals;
     thread_ = std::thread{[this] { work(); }};
     os::set_name(thread_, "arbiter");
@@ -41,12 +45,12 @@ class threaded_port final : public port {
   struct queued_call {
     request wanted;
     answer done;
-    instant start_by;
+    instant called_at;
   };
 
   void enqueue(request wanted, answer done) {
     const std::lock_guard lock{mutex_};
-    queue_.push_back({std::move(wanted), std::move(done), os::now() + wait_max_});
+    queue_.push_back({std::move(wanted), std::move(done), os::now()});
     changed_.notify_one();
   }
 
@@ -59,10 +63,28 @@ class threaded_port final : public port {
     return next;
   }
 
+  result<record> execute(const queued_call& next) {
+    if (const duration delay = backoff_.next_call_at() - os::now(); delay > duration::zero()) {
+      std::unique_lock lock{mutex_};
+      if (changed_.wait_for(lock, delay, [this] { return is_stopping_; })) {
+        return fail(errc::unavailable, "the port has stopped");
+      }
+    }
+    auto outcome = failover_.call(next.wanted);
+    const duration retry_after = failover_.take_retry_after();
+    if (outcome) {
+      backoff_.handle_answer(next.called_at);
+    } else if (outcome.error().code != errc::conflict) {
+      backoff_.handle_failure(retry_after, os::now());
+    }
+    return outcome;
+  }
+
   void work() {
     while (const auto next = wait_for_call()) {
-      auto outcome = os::now() < next->start_by ? failover_.call(next->wanted)
-                                                : fail(errc::timed_out, "earlier calls to the arbiter took too long");
+      auto outcome = os::now() < next->called_at + wait_max_
+                         ? execute(*next)
+                         : fail(errc::timed_out, "earlier calls to the arbiter took too long");
       if (const std::lock_guard lock{mutex_}; is_stopping_) return;
       next->done(std::move(outcome));
     }
@@ -70,6 +92,7 @@ class threaded_port final : public port {
 
   const duration wait_max_;
   failover failover_;
+  call_backoff backoff_;
   std::mutex mutex_;  ///< guards `queue_` and `is_stopping_`
   std::condition_variable changed_;
   std::deque<queued_call> queue_;
@@ -79,7 +102,7 @@ class threaded_port final : public port {
 
 }  // namespace
 
-result<std::unique_ptr<port>> connect(const options& settings) {
+result<std::unique_ptr<port>> connect(const options& settings, duration lease) {
   const auto complete = complete_options(settings, this_pod());
   if (!complete) return fail(complete.error());
   std::vector<std::unique_ptr<http_client>> clients;
@@ -88,7 +111,7 @@ result<std::unique_ptr<port>> connect(const options& settings) {
     if (!client) return fail(std::move(client).error());
     clients.push_back(*std::move(client));
   }
-  return std::make_unique<threaded_port>(*complete, std::move(clients));
+  return std::make_unique<threaded_port>(*complete, lease, std::move(clients));
 }
 
 std::vector<std::string> endpoints_of(const options& settings) {

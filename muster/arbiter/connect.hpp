@@ -13,13 +13,16 @@ namespace muster::arbiter {
 /// Returns the port to a record in etcd or Kubernetes, without using the network. Fails with `invalid_argument` for a
 /// bad option or a file that it cannot use.
 ///
-/// The port's own thread executes the calls in order, and runs their callbacks. A call tries each endpoint for at most
-/// `timeout`, beginning with the one that answered last. A call that has waited as long for earlier calls fails with
-/// `timed_out`. Other failures are `unavailable`, `conflict` and, if a write may have arrived, `outcome_unknown`. The
-/// same fault gives the same message, which contains no secret.
+/// The port's own thread executes the calls in order, and runs their callbacks. A call tries each endpoint, beginning
+/// with the one that answered last, and waits `timeout` for each request. A call fails with `timed_out` if earlier
+/// calls have delayed it by one `timeout` for each endpoint. Other failures are `unavailable`, `conflict` and, if a
+/// write may have arrived, `outcome_unknown`. The same fault gives the same message, which contains no secret.
+///
+/// `lease` is how long the caller can work without an answer. After a failure, the next call waits as `call_backoff`
+/// decides, which is always less than that.
 ///
 /// The port's destructor waits only for a running callback, so a callback must not destroy the port.
-[[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings);
+[[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings, duration lease = std::chrono::seconds{10});
 
 /// The URLs that `connect` would call, which may come from the environment. Empty if it would fail.
 [[nodiscard]] std::vector<std::string> endpoints_of(const options& settings);

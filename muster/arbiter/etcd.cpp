@@ -1,17 +1,25 @@
 // The record as a key of etcd, through its JSON gateway. There, keys and values are base64, 64-bit numbers are strings,
 // and fields that are zero, false or empty are left out.
 
+#include <future>
+#include <system_error>
+#include <utility>
+
 #include <boost/crc.hpp>
 
 #include "muster/arbiter/back_end.hpp"
 #include "muster/arbiter/json_response.hpp"
+#include "muster/arbiter/retry_policy.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/base/json_output.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::arbiter {
 namespace {
 
 namespace json = boost::json;
+
+constexpr unsigned too_many_requests = 429;
 
 /// A new etcd counts its revisions from 1 again, and may even have the old cluster id. So a version also covers the
 /// value, and a write compares both.
@@ -23,11 +31,14 @@ stored_record at_revision(const std::string& revision, const std::string& value)
 
 class etcd_back_end final : public back_end {
  public:
-  etcd_back_end(const options& settings, http_client& client)
-      : settings_{settings}, key_{to_base64("/muster/" + settings.key)}, client_{client} {}
+  etcd_back_end(const options& settings, duration lease, http_client& client)
+      : settings_{settings},
+        key_{to_base64("/muster/" + settings.key)},
+        client_{client},
+        policy_{lease, settings.timeout} {}
 
-  result<stored_record> read(instant deadline) override {
-    const auto response = post_as_user("/v3/kv/range", {{"key", key_}}, deadline);
+  result<stored_record> read() override {
+    const auto response = post_as_user("/v3/kv/range", {{"key", key_}});
     if (!response) return fail(response.error());
     if (response->at("/kvs/0").is_null()) return stored_record{};
     const auto revision = response->text_at("/kvs/0/mod_revision");
@@ -38,7 +49,7 @@ class etcd_back_end final : public back_end {
     return at_revision(revision, *value);
   }
 
-  result<stored_record> replace(const stored_record& current, const std::string& value, instant deadline) override {
+  result<stored_record> replace(const stored_record& current, const std::string& value) override {
     json::array conditions;
     const auto expect = [&](const char* target, const char* field, const std::string& expected) {
       conditions.push_back(json::object{{"key", key_}, {"target", target}, {"result", "EQUAL"}, {field, expected}});
@@ -51,49 +62,106 @@ class etcd_back_end final : public back_end {
     }
     json::array writes;
     writes.push_back(json::object{{"request_put", json::object{{"key", key_}, {"value", to_base64(value)}}}});
-    const auto response = post_as_user("/v3/kv/txn", {{"compare", conditions}, {"success", writes}}, deadline);
+    const auto response = post_as_user("/v3/kv/txn", {{"compare", conditions}, {"success", writes}});
     if (!response) return fail(response.error());
     if (response->at("/succeeded") != json::value(true)) return fail(errc::conflict, "the record has changed");
     return at_revision(response->text_at("/header/revision"), value);
   }
 
+  duration take_retry_after() override { return std::exchange(retry_after_, {}); }
+
  private:
-  result<json_response> post(const char* target, const json::object& body, instant deadline) {
+  struct login_outcome {
+    result<http_response> incoming;
+    duration elapsed;
+  };
+
+  [[nodiscard]] http_request make_request(const char* target, const json::object& body) const {
     // With this header, a member without a leader fails at once.
     http_request outgoing{"POST", target, serialize_json(body), {{"Grpc-Metadata-Hasleader", "true"}}};
     if (!token_.empty()) outgoing.headers["Authorization"] = token_;
-    const auto incoming = client_.send(outgoing, deadline);
-    if (!incoming) {
-      // After a restore from a backup, etcd does not refuse a token from its future, but holds the call.
-      if (incoming.error().code == errc::outcome_unknown) token_.clear();
-      return fail(incoming.error());
-    }
-    json_response response{*incoming};
+    return outgoing;
+  }
+
+  /// Fails unless etcd has executed the request. `body` is the text of `response`.
+  result<json_response> check(json_response response, std::string_view body) {
+    retry_after_ = response.retry_after();
     if (response.is_success() && !response.text_at("/header/revision").empty()) return response;
-    // A token expires, and is void after a restart or a change of permissions. The status differs between these cases.
-    if (!response.is_success()) token_.clear();
     // Only etcd's own messages are constant. The gateway's may contain a port number or a part of the request.
     if (const auto text = response.text_at("/message"); text.starts_with("etcdserver:")) return response.failure(text);
-    if (incoming->body.starts_with("CommonName")) {
+    if (body.starts_with("CommonName")) {
       return response.failure("with authentication, etcd refuses a client certificate that has a common name");
     }
     return response.failure("no answer from etcd's JSON gateway");
   }
 
-  result<json_response> post_as_user(const char* target, const json::object& body, instant deadline) {
-    if (settings_.user.empty()) return post(target, body, deadline);
-    if (!token_.empty()) {
-      auto response = post(target, body, deadline);
-      if (!token_.empty() || response.error().code == errc::outcome_unknown) return response;
+  /// Clears the token if it may be the cause of a failure.
+  result<json_response> post(const char* target, const json::object& body) {
+    const instant sent_at = os::now();
+    const auto incoming = client_.send(make_request(target, body), sent_at + settings_.timeout);
+    if (!incoming) {
+      const bool is_suspect = policy_.handle_no_answer(sent_at, os::now());
+      if (is_suspect && incoming.error().code == errc::outcome_unknown) token_.clear();
+      return fail(incoming.error());
     }
-    if (const auto login = log_in(deadline); !login) return fail(errc::unavailable, "{}", login.error().message);
-    return post(target, body, deadline);
+    json_response response{*incoming};
+    if (response.is_success() || response.status() == too_many_requests) {
+      policy_.handle_answer();
+    } else if (!response.is_outage() || policy_.handle_no_answer(sent_at, os::now())) {
+      // A token expires, and is void after a restart or a change of permissions. Each case has another status.
+      token_.clear();
+    }
+    return check(std::move(response), incoming->body);
   }
 
-  result<void> log_in(instant deadline) {
+  result<json_response> post_as_user(const char* target, const json::object& body) {
+    if (settings_.user.empty()) return post(target, body);
+    // A login that has ended between two calls may be old, so its failure says nothing about this call.
+    if (login_.valid() && login_ends_within({})) (void)finish_login();
+    if (!token_.empty()) {
+      auto response = post(target, body);
+      if (!token_.empty() || response.error().code == errc::outcome_unknown) return response;
+    }
+    if (const auto login = log_in(); !login) return fail(errc::unavailable, "{}", login.error().message);
+    return post(target, body);
+  }
+
+  /// A login that outlasts the timeout goes on, and serves a later call. So etcd's work is not wasted, and yet a silent
+  /// member does not keep the call from the other members.
+  result<void> log_in() {
+    if (!login_.valid()) {
+      if (auto started = start_login(); !started) return started;
+    }
+    if (login_ends_within(settings_.timeout)) return finish_login();
+    return fail(errc::unavailable, "{}", std::make_error_code(std::errc::timed_out).message());
+  }
+
+  result<void> start_login() {
     const auto password = read_line_file(settings_.password_file, "password");
     if (!password) return fail(password.error());
-    const auto response = post("/v3/auth/authenticate", {{"name", settings_.user}, {"password", *password}}, deadline);
+    const auto outgoing = make_request("/v3/auth/authenticate", {{"name", settings_.user}, {"password", *password}});
+    try {
+      login_ = std::async(std::launch::async, [&client = client_, outgoing, timeout = policy_.login_timeout()] {
+        const instant sent_at = os::now();
+        auto incoming = client.send(outgoing, sent_at + timeout);
+        return login_outcome{std::move(incoming), os::now() - sent_at};
+      });
+    } catch (const std::system_error& failure) {
+      return fail(errc::unavailable, "the thread for the login cannot start: {}", failure.what());
+    }
+    return {};
+  }
+
+  [[nodiscard]] bool login_ends_within(duration time) const {
+    return login_.wait_for(time) == std::future_status::ready;
+  }
+
+  result<void> finish_login() {
+    const auto [incoming, elapsed] = login_.get();
+    const bool is_unanswered = !incoming && incoming.error().code == errc::outcome_unknown;
+    policy_.handle_login_end(is_unanswered ? elapsed : duration::zero());
+    if (!incoming) return fail(incoming.error());
+    const auto response = check(json_response{*incoming}, incoming->body);
     if (!response) return fail(response.error());
     auto token = response->text_at("/token");
     if (token.empty() || token.find_first_of("\r\n") != std::string::npos) return response->failure("no valid token");
@@ -104,13 +172,16 @@ class etcd_back_end final : public back_end {
   const options settings_;
   const std::string key_;  ///< base64
   http_client& client_;
+  login_policy policy_;
   std::string token_;
+  duration retry_after_{};
+  std::future<login_outcome> login_;  ///< while it is valid, there is no token, and only its thread uses `client_`
 };
 
 }  // namespace
 
-std::unique_ptr<back_end> make_etcd_back_end(const options& settings, http_client& client) {
-  return std::make_unique<etcd_back_end>(settings, client);
+std::unique_ptr<back_end> make_etcd_back_end(const options& settings, duration lease, http_client& client) {
+  return std::make_unique<etcd_back_end>(settings, lease, client);
 }
 
 }  // namespace muster::arbiter

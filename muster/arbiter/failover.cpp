@@ -1,15 +1,17 @@
 #include "muster/arbiter/failover.hpp"
 
-#include <fmt/ranges.h>
+#include <algorithm>
 
-#include "muster/os/clock.hpp"
+#include <fmt/ranges.h>
 
 namespace muster::arbiter {
 
-failover::failover(options settings, std::vector<std::unique_ptr<http_client>> clients)
+failover::failover(options settings, duration lease, std::vector<std::unique_ptr<http_client>> clients)
     : settings_{std::move(settings)}, clients_{std::move(clients)} {
-  const auto make = settings_.kind == "etcd" ? make_etcd_back_end : make_kubernetes_back_end;
-  for (const auto& client : clients_) servers_.push_back(make(settings_, *client));
+  for (const auto& client : clients_) {
+    servers_.push_back(settings_.kind == "etcd" ? make_etcd_back_end(settings_, lease, *client)
+                                                : make_kubernetes_back_end(settings_, *client));
+  }
 }
 
 result<record> failover::call(const request& wanted) {
@@ -33,19 +35,24 @@ result<record> failover::call(const request& wanted) {
               fmt::join(failures, "; "));
 }
 
+duration failover::take_retry_after() {
+  duration longest{};
+  for (const auto& server : servers_) longest = std::max(longest, server->take_retry_after());
+  return longest;
+}
+
 void failover::interrupt() {
   for (const auto& client : clients_) client->interrupt();
 }
 
 result<stored_record> failover::call_at(back_end& server, const request& wanted) const {
-  const instant deadline = os::now() + settings_.timeout;
-  if (!wanted.replacement) return server.read(deadline);
+  if (!wanted.replacement) return server.read();
   const auto& [version, value] = *wanted.replacement;
-  if (version.empty()) return server.replace({}, value, deadline);
-  const auto current = version == latest_.content.version ? latest_ : server.read(deadline);
+  if (version.empty()) return server.replace({}, value);
+  const auto current = version == latest_.content.version ? latest_ : server.read();
   if (!current) return fail(errc::unavailable, "{}", current.error().message);
   if (current->content.version != version) return fail(errc::conflict, "the record has changed");
-  return server.replace(*current, value, deadline);
+  return server.replace(*current, value);
 }
 
 }  // namespace muster::arbiter

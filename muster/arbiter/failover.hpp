@@ -12,10 +12,12 @@ namespace muster::arbiter {
 class failover {
  public:
   /// `settings` come from `complete_options`. There is one client for each endpoint.
-  failover(options settings, std::vector<std::unique_ptr<http_client>> clients);
+  failover(options settings, duration lease, std::vector<std::unique_ptr<http_client>> clients);
 
   /// Fails as `connect` describes.
   [[nodiscard]] result<record> call(const request& wanted);
+  /// The longest delay that an endpoint has asked for since this was last called, or zero.
+  [[nodiscard]] duration take_retry_after();
   /// Makes the current and all later calls fail at once. Any thread may call this.
   void interrupt();
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -7,6 +8,7 @@
 #include <boost/json/value.hpp>
 
 #include "muster/arbiter/http_client.hpp"
+#include "muster/config/number_text.hpp"
 
 namespace muster::arbiter {
 
@@ -16,6 +18,10 @@ class json_response {
   explicit json_response(const http_response& response) : status_{response.status} {
     boost::system::error_code ignored;
     body_ = boost::json::parse(response.body, ignored);
+    if (const auto header = response.headers.find("retry-after"); header != response.headers.end()) {
+      const auto seconds = config::parse_integer(header->second).value_or(0);
+      retry_after_ = std::chrono::seconds{std::clamp<std::int64_t>(seconds, 0, 3600)};
+    }
   }
 
   [[nodiscard]] unsigned status() const noexcept { return status_; }
@@ -25,6 +31,12 @@ class json_response {
     // etcd's gateway reports a call that was cancelled half-way as 408 or 499.
     return status_ / 100 == 4 && status_ != 408 && status_ != 499;
   }
+  /// True if the server, or a proxy in front of it, has timed out or cannot serve at present.
+  [[nodiscard]] bool is_outage() const noexcept {
+    return status_ == 408 || status_ == 499 || (status_ >= 502 && status_ <= 504);
+  }
+  /// Zero unless the header `Retry-After` has a number of seconds.
+  [[nodiscard]] duration retry_after() const noexcept { return retry_after_; }
 
   /// The value at a JSON pointer (RFC 6901), or null.
   [[nodiscard]] boost::json::value at(std::string_view pointer) const {
@@ -46,6 +58,7 @@ class json_response {
 
  private:
   unsigned status_;
+  duration retry_after_{};
   boost::json::value body_;
 };
 

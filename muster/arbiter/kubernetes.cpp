@@ -2,10 +2,12 @@
 
 #include <array>
 #include <ctime>
+#include <utility>
 
 #include "muster/arbiter/back_end.hpp"
 #include "muster/arbiter/json_response.hpp"
 #include "muster/base/json_output.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::arbiter {
 namespace {
@@ -43,13 +45,13 @@ class kubernetes_back_end final : public back_end {
                                 settings.key)},
         client_{client} {}
 
-  result<stored_record> read(instant deadline) override {
-    const auto response = send({"GET", lease_path_}, deadline);
+  result<stored_record> read() override {
+    const auto response = send({"GET", lease_path_});
     if (!response) return fail(response.error());
     return is_lease_missing(*response) ? stored_record{} : record_in(*response);
   }
 
-  result<stored_record> replace(const stored_record& current, const std::string& value, instant deadline) override {
+  result<stored_record> replace(const stored_record& current, const std::string& value) override {
     const bool is_new = current.content.version.empty();
     // The old metadata keep the labels that others have set. They also have the resourceVersion and the uid, which the
     // server compares. Without a uid, a PUT creates a missing Lease, and no existing one has version 1. A POST would
@@ -62,11 +64,13 @@ class kubernetes_back_end final : public back_end {
     const json::object spec{{"holderIdentity", holder_in(value)}, {"renewTime", micro_time_now()}};
     const auto lease = serialize_json(json::object{
         {"apiVersion", "coordination.k8s.io/v1"}, {"kind", "Lease"}, {"metadata", metadata}, {"spec", spec}});
-    const auto response = send({"PUT", lease_path_, lease}, deadline);
+    const auto response = send({"PUT", lease_path_, lease});
     if (!response) return fail(response.error());
     if (response->status() == 409 || is_lease_missing(*response)) return fail(errc::conflict, "the record has changed");
     return record_in(*response);
   }
+
+  duration take_retry_after() override { return std::exchange(retry_after_, {}); }
 
  private:
   /// A 404 alone could also come from a proxy, or be about the namespace.
@@ -74,16 +78,18 @@ class kubernetes_back_end final : public back_end {
     return response.status() == 404 && response.text_at("/details/kind") == "leases";
   }
 
-  result<json_response> send(http_request outgoing, instant deadline) {
+  result<json_response> send(http_request outgoing) {
     // The kubelet replaces the token before it expires, so read it each time.
     if (!settings_.token_file.empty()) {
       const auto token = read_line_file(settings_.token_file, "token");
       if (!token) return fail(token.error());
       outgoing.headers["Authorization"] = "Bearer " + *token;
     }
-    const auto incoming = client_.send(outgoing, deadline);
+    const auto incoming = client_.send(outgoing, os::now() + settings_.timeout);
     if (!incoming) return fail(incoming.error());
-    return json_response{*incoming};
+    json_response response{*incoming};
+    retry_after_ = response.retry_after();
+    return response;
   }
 
   [[nodiscard]] result<stored_record> record_in(const json_response& response) const {
@@ -109,6 +115,7 @@ class kubernetes_back_end final : public back_end {
   const options settings_;
   const std::string lease_path_;
   http_client& client_;
+  duration retry_after_{};
 };
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 namespace muster::arbiter {
 
-using connector = result<std::unique_ptr<port>> (*)(const options&);
+using connector = result<std::unique_ptr<port>> (*)(const options&, duration lease);
 
 }  // namespace muster::arbiter
 

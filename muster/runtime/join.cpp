@@ -93,7 +93,7 @@ named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log
 }
 
 /// Returns null if no arbiter is set.
-result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& settings) {
+result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& settings, duration lease) {
   if (settings.kind.empty()) return nullptr;
   if (&muster_arbiter_connector == nullptr) {
     return fail(
@@ -101,7 +101,7 @@ result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& s
         "cluster.arbiter.kind is '{}', but this program does not link muster::arbiter (pkg-config: muster-arbiter)",
         settings.kind);
   }
-  auto port = muster_arbiter_connector()(settings);
+  auto port = muster_arbiter_connector()(settings, lease);
   if (!port) return fail(port.error().code, "cluster.arbiter: {}", port.error().message);
   return port;
 }
@@ -140,7 +140,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   if (!poller) return fail(poller.error());
   auto pages = open_pages(system, plan->http);
   if (!pages) return fail(std::move(pages).error());
-  auto arbiter_port = connect_arbiter(plan->arbiter);
+  auto arbiter_port = connect_arbiter(plan->arbiter, plan->node.arbiter_lease);
   if (!arbiter_port) return fail(std::move(arbiter_port).error());
   auto log = std::make_shared<system_log>(system.kernel());
   if (codecs == nullptr) {

@@ -88,7 +88,7 @@ if(TARGET muster)
     endif()
     if(subject MATCHES "^(alerts|embedding|install|packages|peers_opentelemetry|released_programs|systemd|without_ice)$")
       set(needs installable) # what ./dev run builds
-    elseif(subject MATCHES "^(examples|named_ports|observing|client|service_seeds|service_sources|console|peers_.*)$")
+    elseif(subject MATCHES "^(arbiter_overload|examples|named_ports|observing|client|service_seeds|service_sources|console|peers_.*)$")
       list(APPEND needs muster_examples)
     elseif(subject STREQUAL "arm")
       set(needs sample-receptionist-1 sample-guests-1)

@@ -45,7 +45,8 @@ void print(const muster::result<arbiter::record>& answer) {
 
 int main(int argc, char** argv) {
   if (argc != 2) return 2;
-  const auto port = arbiter::connect(to_options(json::parse(argv[1]).as_object()));
+  const auto fields = json::parse(argv[1]).as_object();
+  const auto port = arbiter::connect(to_options(fields), muster::parse_duration(text(fields, "lease")).value());
   if (!port) {
     print(muster::fail(port.error()));
     return 1;

@@ -63,7 +63,7 @@ class PortTests:
 
     def port(self, environment=None, **overrides):
         settings = {**self.arbiter.settings, "endpoints": self.arbiter.endpoints, "key": self.key, "timeout": "30s",
-                    **{name.replace("_", "-"): value for name, value in overrides.items()}}
+                    "lease": "10s", **{name.replace("_", "-"): value for name, value in overrides.items()}}
         return self.enterContext(Port(settings, environment or {}))
 
     def test_each_write_gives_a_new_version_that_another_client_can_replace(self):

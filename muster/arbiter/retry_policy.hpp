@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/prng.hpp"
+
+// The rules that keep the clients of a slow arbiter from overloading it. These classes do no I/O and read no clock.
+// docs/reference/arbiters.md states the rules for users.
+namespace muster::arbiter {
+
+/// Decides when the next call may start. It delays calls only after a failure, and never into the last third of the
+/// lease that the last answer gave.
+class call_backoff {
+ public:
+  call_backoff(duration lease, std::uint64_t seed) noexcept : lease_{lease}, random_{seed} {}
+
+  /// The arbiter has answered the call that the port accepted at `called_at`.
+  void handle_answer(instant called_at) noexcept;
+  /// A call has failed at all endpoints. `retry_after` is the delay that the arbiter has asked for, or zero.
+  void handle_failure(duration retry_after, instant now) noexcept;
+
+  [[nodiscard]] instant next_call_at() const noexcept { return next_call_at_; }
+
+ private:
+  const duration lease_;
+  prng random_;
+  duration delay_{};  ///< after the next failure, without jitter
+  instant lease_end_{instant::min()};
+  instant next_call_at_{};
+};
+
+/// Decides when to log in to one etcd endpoint again, and how long the login may take. A login costs etcd a password
+/// hash, which it computes even if the client has stopped waiting.
+class login_policy {
+ public:
+  /// `timeout` is that of an ordinary request.
+  login_policy(duration lease, duration timeout) noexcept;
+
+  void handle_answer() noexcept { unanswered_since_.reset(); }
+  /// A request with the token got no answer. Returns true if the token should be replaced: after a restore from a
+  /// backup, etcd does not reject a token from its future, but holds the request.
+  [[nodiscard]] bool handle_no_answer(instant sent_at, instant now) noexcept;
+  /// A login has ended. `unanswered_for` is how long etcd had it without answering, or else zero.
+  void handle_login_end(duration unanswered_for) noexcept;
+
+  [[nodiscard]] duration login_timeout() const noexcept { return login_timeout_; }
+
+ private:
+  const duration short_pause_;  ///< the longest silence that a token survives, and the first login's timeout
+  duration login_timeout_;
+  std::optional<instant> unanswered_since_;
+};
+
+}  // namespace muster::arbiter
