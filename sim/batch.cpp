@@ -45,6 +45,7 @@ struct shared_results {
     std::atomic<std::uint64_t> seeds_run;
     std::atomic<std::uint64_t> events;
     std::atomic<std::uint64_t> work_done;
+    std::atomic<std::uint64_t> trace_hash;
     std::atomic<std::uint64_t> virtual_ms;
     std::atomic<std::uint64_t> slowest_us;
     std::atomic<std::uint64_t> slowest_seed;
@@ -97,6 +98,7 @@ void run_worker(shared_results& shared, shared_results::worker& worker, const ba
       worker.slowest_seed.store(seed);
     }
     worker.events.fetch_add(out.events);
+    worker.trace_hash.fetch_add(out.trace_hash);
     worker.work_done.fetch_add(out.work_done);
     worker.virtual_ms.fetch_add(
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(out.virtual_time).count()));
@@ -124,6 +126,7 @@ batch_outcome collect(const shared_results& shared) {
   for (const auto& worker : shared.workers) {
     out.seeds_run += worker.seeds_run.load();
     out.events += worker.events.load();
+    out.trace_hash += worker.trace_hash.load();
     out.work_done += worker.work_done.load();
     out.virtual_seconds += static_cast<double>(worker.virtual_ms.load()) / 1000;
     for (const auto& [cause, seeds] : worker.waivers) {

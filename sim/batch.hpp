@@ -29,7 +29,8 @@ struct batch_failure {
 struct batch_outcome {
   std::uint64_t seeds_run{0};
   std::uint64_t events{0};
-  std::uint64_t work_done{0};  ///< useful work, such as requests answered, summed over all seeds
+  std::uint64_t work_done{0};   ///< useful work, such as requests answered, summed over all seeds
+  std::uint64_t trace_hash{0};  ///< the sum over all seeds; equal for two builds that behave the same
   double virtual_seconds{0};
   double cpu_seconds_max{0};  ///< the CPU time of the slowest seed
   std::uint64_t slowest_seed{0};

@@ -78,6 +78,7 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& args)
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
              simulated.name, out.seeds_run, out.events, out.work_done, simulated.work_unit, out.virtual_seconds,
              out.slowest_seed, out.cpu_seconds_max);
+  fmt::print("  sum of the trace hashes: {:016x}\n", out.trace_hash);
   print_waivers(out);
   for (const auto& failure : out.failures) {
     fmt::print(stderr, "FAILED {} seed {} {}\n  replay it: {}\n", simulated.name, failure.seed, failure.violation,

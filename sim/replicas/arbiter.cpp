@@ -64,6 +64,11 @@ std::string simulated_arbiter::with_slaves(const std::string& value, const std::
   return to_text(content);
 }
 
+bool simulated_arbiter::would_end_pause(const arbiter::request& request) const {
+  if (!request.replacement || request.replacement->version != stored_.version || stored_.version.empty()) return false;
+  return record()->is_paused && !replication::parse_grid_record(request.replacement->value).value().is_paused;
+}
+
 std::optional<replication::grid_record> simulated_arbiter::record() const {
   if (stored_.version.empty()) return std::nullopt;
   return replication::parse_grid_record(stored_.value).value();

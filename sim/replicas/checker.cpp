@@ -136,7 +136,7 @@ void checker::check_replacement(node_index index, const history& before, const h
     require(entry.number.value() == number && record != nullptr && record->change == entry.change, index,
             "copies a database whose log has a change {} that differs from the one first written", number);
   }
-  if (!before.has_database() || views_[index].copy_ordered) {
+  if (!before.has_database() || (views_[index].copy_ordered && step.begun_in == phase::copying)) {
     views_[index].copy_ordered = false;
     views_[index].is_overwritten = true;
     return;
@@ -220,6 +220,7 @@ bool checker::has_same_prefix(const history& holder, const history& reference, s
 }
 
 void checker::on_effects(node_index index, const replication::ready& effects) {
+  if (effects.saves_database) views_[index].copy_ordered = true;
   if (effects.replicas) views_[index].replicas = *effects.replicas;
   // A master may acknowledge a change, drop a slave, and only then answer: in the same effects, or after a roll call
   // for an earlier caller. `check_success` would then count fewer active slaves than the change has had.
@@ -288,7 +289,8 @@ void checker::check_reliance(node_index index, const call& request, std::uint64_
 
 void checker::note_confirmed(const ledger::position& change) {
   if (confirmed_.empty() || confirmed_.back() != change) confirmed_.push_back(change);
-  if (settings_.options.has_arbiter && change.number > newest_confirmed_.number) newest_confirmed_ = change;
+  const bool has_one_history = settings_.options.has_arbiter && !settings_.forces_commands;
+  if (has_one_history && change.number > newest_confirmed_.number) newest_confirmed_ = change;
 }
 
 bool checker::had_no_effect(node_index index, const call& request, serial number) const {

@@ -90,7 +90,7 @@ class checker {
   struct view {
     replication::history history;
     std::uint64_t rows_digest{0};
-    bool copy_ordered{false};         ///< the process has yet to copy another replica's database (`copy_from`)
+    bool copy_ordered{false};         ///< an operator has asked for a copy, by `copy_from` or a rejoin
     std::uint64_t last_confirmed{0};  ///< the serial of the last change that the running process confirmed
     std::uint64_t turns{0};
     std::uint64_t commits{0};

@@ -56,6 +56,7 @@ void cluster::start_later(node_index index, duration delay) {
 
 void cluster::on_ended(node_index index, bool refused_to_start) {
   checker_.on_ended(index);
+  commands_.on_ended(index);
   if (refused_to_start && on_refused_start_) {
     // Delay the callback, because the code of the ending process is still on the stack.
     clock_.after(milliseconds{1}, [this, index] { on_refused_start_(index); });
@@ -66,9 +67,22 @@ void cluster::on_ended(node_index index, bool refused_to_start) {
 void cluster::on_completion(node_index index, ticket id, const result<replication::serial>& outcome) {
   log_.line(clock_.now(), nodes_[index]->name(), "answers call {}: {}", id,
             outcome ? fmt::format("serial {}", *outcome) : outcome.error().message);
-  if (id == promotion_ticket) return;
+  if (commands_.is_command(id)) return checker_.on_violation(commands_.on_completion(*nodes_[index], id, outcome));
   if (outcome) succeeded_.insert(id);
   checker_.on_completion(index, id, outcome);
+}
+
+void cluster::on_effects(node_index index, const replication::ready& effects) {
+  checker_.on_effects(index, effects);
+  checker_.on_violation(commands_.on_effects(*nodes_[index], effects, arbiter_));
+}
+
+void cluster::issue(node_index index, const command& issued) {
+  if (!nodes_[index]->is_running()) return;
+  const ticket id{++last_ticket_};
+  has_had_commands_ = true;
+  commands_.on_command(index, id, issued);
+  nodes_[index]->execute(id, issued);
 }
 
 void cluster::on_event(node_index, const replication::event& event) {

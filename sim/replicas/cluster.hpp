@@ -7,6 +7,7 @@
 
 #include "muster/testing/scheduler.hpp"
 #include "sim/replicas/checker.hpp"
+#include "sim/replicas/command_checker.hpp"
 #include "sim/replicas/network.hpp"
 #include "sim/replicas/node.hpp"
 #include "sim/replicas/scenario.hpp"
@@ -52,6 +53,10 @@ class cluster final : private network::receiver, private node_observer {
   void end_calls() noexcept { is_calling_ = false; }
   /// Proposes one random change to a machine's replica. Returns the id of this call.
   ticket call(node_index index);
+  /// Does nothing if the replica is down.
+  void issue(node_index index, const command& issued);
+  [[nodiscard]] bool has_had_commands() const noexcept { return has_had_commands_; }
+  [[nodiscard]] bool has_open_commands() const noexcept { return commands_.has_open_commands(); }
   /// How many events the replicas have reported, indexed by `replication::event_kind`.
   [[nodiscard]] const std::vector<std::uint64_t>& event_counts() const noexcept { return event_counts_; }
   /// Whether the call `id` has succeeded.
@@ -66,7 +71,7 @@ class cluster final : private network::receiver, private node_observer {
 
   void on_started(node_index index) override { checker_.on_started(index); }
   void on_durable(node_index index, const durable_step& step) override { checker_.on_durable(index, step); }
-  void on_effects(node_index index, const replication::ready& effects) override { checker_.on_effects(index, effects); }
+  void on_effects(node_index index, const replication::ready& effects) override;
   void on_completion(node_index index, ticket id, const result<replication::serial>& outcome) override;
   void on_event(node_index index, const replication::event& event) override;
   void on_resumed(node_index index) override { checker_.on_resumed(index); }
@@ -90,6 +95,8 @@ class cluster final : private network::receiver, private node_observer {
   world world_;  // gives each node references to what all nodes share, such as `clock_` and `net_`
   std::vector<std::unique_ptr<node>> nodes_;
   checker checker_;
+  command_checker commands_;
+  bool has_had_commands_{false};
   workload workload_;
   std::vector<desired_state> desired_;
   std::function<void(node_index)> on_refused_start_;

@@ -21,6 +21,7 @@ fault_injector::fault_injector(cluster& simulation, sabotage defect)
 void fault_injector::begin() {
   is_active_ = true;
   schedule_next();
+  if (cluster_.settings().command_interval) schedule_commands();
 }
 
 duration fault_injector::random_fault_length() {
@@ -44,6 +45,34 @@ void fault_injector::schedule_next() {
     inject();
     schedule_next();
   });
+}
+
+void fault_injector::schedule_commands() {
+  cluster_.clock().after(until_next_fault(cluster_.random(), *cluster_.settings().command_interval), [this] {
+    if (!is_active_) return;
+    const node_index subject = random_node();
+    const duration spread = cluster_.random().chance(1, 2) ? milliseconds{20} : seconds{3};
+    for (std::uint64_t left = 1 + cluster_.random().below(4); left > 0; --left) {
+      cluster_.clock().after(fault_length(cluster_.random(), spread), [this, subject] {
+        if (is_active_) issue_random_command(subject);
+      });
+    }
+    schedule_commands();
+  });
+}
+
+void fault_injector::issue_random_command(node_index subject) {
+  using enum command::kind;
+  constexpr std::array verbs{promote, promote, promote, rejoin, rejoin, rejoin, bootstrap, pause, resume, resume};
+  prng& random = cluster_.random();
+  const scenario& settings = cluster_.settings();
+  command issued{verbs.at(random.below(verbs.size())), cluster_.at(subject).name(),
+                 settings.forces_commands && random.chance(1, 2)};
+  const bool is_empty = !cluster_.checks().durable_history(subject).has_database();
+  if (settings.options.can_bootstrap && is_empty && random.chance(2, 3)) issued.verb = bootstrap;
+  // Without the record, any promotion is the operator's word, and may discard changes as a forced one does.
+  if (issued.verb == promote && settings.faults.lose_record != 0 && !settings.forces_commands) return;
+  cluster_.issue(random.chance(1, 2) ? subject : random_node(), issued);
 }
 
 void fault_injector::inject() {
@@ -144,11 +173,13 @@ void fault_injector::promote_recklessly() {
   const node_index index = random_node();
   const bool has_arbiter = cluster_.settings().options.has_arbiter;
   if (has_arbiter && cluster_.random().chance(1, 4)) {
-    return cluster_.at(index).pause_takeover(cluster_.random().chance(1, 3));
+    return cluster_.issue(index, {cluster_.random().chance(1, 3) ? command::kind::pause : command::kind::resume});
   }
   if (has_arbiter || cluster_.random().chance(1, 2)) {
     // Without a restart: any master hands over, and the replica promotes itself if it has no master.
-    for (node_index i = 0; i < cluster_.size(); ++i) cluster_.at(i).promote(cluster_.at(index).name());
+    for (node_index i = 0; i < cluster_.size(); ++i) {
+      cluster_.issue(i, {command::kind::promote, cluster_.at(index).name()});
+    }
     return;
   }
   const bool becomes_master = cluster_.desired(index).options.role == role::slave;

@@ -22,6 +22,9 @@ class fault_injector {
  private:
   void schedule_next();
   void inject();
+  /// A burst goes mostly to one replica, so that its commands meet each other.
+  void schedule_commands();
+  void issue_random_command(node_index subject);
   /// Plays the operator after replica `index` has refused to start as master. The operator may add --force, choose
   /// another master, or both.
   void handle_refused_start(node_index index);

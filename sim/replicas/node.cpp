@@ -1,6 +1,7 @@
 #include "sim/replicas/node.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "muster/base/codec.hpp"
@@ -76,6 +77,7 @@ struct node::process {
   bool in_turn{false};
   bool is_stopping{false};
   instant next_tick{instant_never};
+  std::string logged_status;
 
   bool is_committing{false};
   std::optional<result<void>> commit_outcome;  ///< passed to the replica when the commit's duration has elapsed
@@ -230,16 +232,20 @@ void node::change_endpoints() {
       [this](process& proc) { proc.replica->handle_endpoints(endpoints_of(index_, endpoints_version_), local_now()); });
 }
 
-void node::promote(const std::string& successor, bool force) {
-  was_asked_to_promote_ = true;
-  world_.log.line(world_.clock.now(), name_, "** is asked to promote {}", successor);
-  post([this, successor, force](process& proc) {
-    proc.replica->handle_promotion(promotion_ticket, successor, force, local_now());
+void node::execute(ticket id, const command& issued) {
+  constexpr std::array verbs{"promote", "rejoin", "bootstrap", "pause", "resume"};
+  world_.log.line(world_.clock.now(), name_, "** call {}: {} {}{}", id, verbs.at(static_cast<std::size_t>(issued.verb)),
+                  issued.subject, issued.force ? " --force" : "");
+  post([this, id, issued](process& proc) {
+    using enum command::kind;
+    switch (issued.verb) {
+      case promote: return proc.replica->handle_promotion(id, issued.subject, issued.force, local_now());
+      case rejoin: return proc.replica->handle_rejoin(id, issued.subject, local_now());
+      case bootstrap: return proc.replica->handle_bootstrap(id, issued.force, local_now());
+      case pause:
+      case resume: return proc.replica->handle_takeover_pause(id, issued.verb == pause, local_now());
+    }
   });
-}
-
-void node::pause_takeover(bool pauses) {
-  post([this, pauses](process& proc) { proc.replica->handle_takeover_pause(promotion_ticket, pauses, local_now()); });
 }
 
 replication::listed_replica node::listing() const {
@@ -251,6 +257,9 @@ void node::repair_clock() {
 }
 
 void node::call_arbiter(arbiter::request request) {
+  if (request.replacement) {
+    world_.log.add_to_hash(bytes{request.replacement->value.begin(), request.replacement->value.end()});
+  }
   const auto status = replica()->status();
   simulated_arbiter::caller self{index_, listing(), status.role == replication::role::master};
   for (const auto& slave : status.slaves) self.connected_slaves.push_back(slave.name);
@@ -318,6 +327,7 @@ bool node::intercept(peer_id from, const replication::message& message) {
 void node::send(peer_id to, const replication::message& message, std::uint8_t version) {
   for (bytes& frame : replication::to_frames(replication::encode(message, version), ++process_->messages_sent,
                                              world_.settings.frame_bytes_max)) {
+    world_.log.add_to_hash(frame);
     world_.net.send(to, std::move(frame));
   }
 }
@@ -360,6 +370,7 @@ void node::run_turn() {
   } while (!proc.inbox.empty() && !(proc.is_committing && world_.settings.commit_blocks));
   proc.in_turn = false;
   options_.role = proc.replica->own_role();
+  log_status();
   world_.observer.on_turn(index_);
 
   const replication::phase phase = proc.replica->current_phase();
@@ -372,6 +383,16 @@ void node::run_turn() {
   } else {
     schedule_tick();
   }
+}
+
+void node::log_status() {
+  const auto& own = *process_->replica;
+  auto status = fmt::format("{} {}{}{}{}{} {}", to_string(own.own_role()), to_string(own.current_phase()),
+                            own.accepts_changes() ? " writable" : "", own.is_outdated() ? " outdated" : "",
+                            own.is_cut_off() ? " partitioned" : "", own.awaits_founding() ? " new" : "", own.trouble());
+  if (process_->is_stopping || status == process_->logged_status) return;
+  world_.log.line(world_.clock.now(), name_, "is {}", status);
+  process_->logged_status = std::move(status);
 }
 
 void node::perform_effects() {
@@ -399,7 +420,8 @@ void node::perform_effects() {
     }
     if (effects.discovery) begin_discovery(*effects.discovery);
     if (effects.arbiter_call) call_arbiter(*std::move(effects.arbiter_call));
-    if (effects.tail) save_tail(std::move(*effects.tail));
+    if (effects.tail) save_file(std::move(*effects.tail));
+    if (effects.saves_database) save_file({.suggested_name = "backup", .content = {}});
     if (effects.persist) {
       begin_commit(std::move(*effects.persist));
       if (world_.settings.commit_blocks) return;
@@ -441,6 +463,7 @@ void node::begin_commit(replication::commit&& step) {
   world_.log.line(
       world_.clock.now(), name_, "commits {} rows, {} changes{}", step.rows.size(), step.log_append.size(),
       step.operation == replication::commit::kind::changes ? "" : " of a snapshot that replaces the database");
+  world_.log.add_to_hash(step.meta);
   proc.commit_outcome = disk_.commit(std::move(step));
   if (!disk_.contract_violation().empty()) {
     world_.observer.on_violation(
@@ -479,11 +502,13 @@ void node::end_commit() {
   run_turn();
 }
 
-void node::save_tail(replication::save_tail&& tail) {
+void node::save_file(replication::save_tail&& tail) {
   process& proc = *process_;
-  world_.log.line(world_.clock.now(), name_, "saves the tail {}", tail.suggested_name);
+  world_.log.line(world_.clock.now(), name_, "saves the file {}", tail.suggested_name);
   const bool is_full = disk_.current_fault() == disk::fault::full || (files_fail_ && world_.random.chance(1, 3));
-  if (!is_full && !has_defect(sabotage::tail_is_not_written)) files_[tail.suggested_name] = std::move(tail.content);
+  if (!is_full && !tail.content.empty() && !has_defect(sabotage::tail_is_not_written)) {
+    files_[tail.suggested_name] = std::move(tail.content);
+  }
   result<std::string> outcome = tail.suggested_name;
   if (is_full) outcome = fail(errc::storage_full, "the simulated disk is full");
   world_.clock.after(milliseconds{1} + random_duration(world_.random, milliseconds{400}),

@@ -23,8 +23,14 @@ namespace muster::sim::replicas {
 
 using replication::ticket;
 
-/// The tickets of calls begin at 1.
-inline constexpr ticket promotion_ticket{0};
+/// An operator's command to a running replica.
+struct command {
+  enum class kind : std::uint8_t { promote, rejoin, bootstrap, pause, resume };
+
+  kind verb{};
+  std::string subject{};  ///< the replica to promote or to rejoin
+  bool force{false};
+};
 
 /// The options with which the simulated operator starts a replica process.
 struct start_options {
@@ -111,10 +117,7 @@ class node {
   /// Makes the state machine refuse the next change.
   void set_next_stage_fails(bool fails);
   void change_endpoints();
-  /// See `replica::handle_promotion`. Only the trace has the answer.
-  void promote(const std::string& successor, bool force = false);
-  [[nodiscard]] bool was_asked_to_promote() const noexcept { return was_asked_to_promote_; }
-  void pause_takeover(bool pauses);
+  void execute(ticket id, const command& issued);
   /// How the arbiter's record would list this machine's disk.
   [[nodiscard]] replication::listed_replica listing() const;
   /// Ends `scenario::has_hasty_processes` for this machine, if need be by a kill.
@@ -139,7 +142,9 @@ class node {
   void end_commit();
   void make_commit_durable();
   void call_arbiter(arbiter::request request);
-  void save_tail(replication::save_tail&& tail);
+  void save_file(replication::save_tail&& tail);
+  /// Logs what the replica tells its driver about itself, if that has changed.
+  void log_status();
   void begin_discovery(const replication::discover& request);
   void handle_discovery_answer(peer_id peer, std::uint64_t round);
   void try_end_discovery();
@@ -157,7 +162,6 @@ class node {
   std::map<std::string, bytes> files_;
   start_options options_;
   bool paused_{false};
-  bool was_asked_to_promote_{false};
   bool files_fail_{false};
   bool is_hasty_{world_.settings.has_hasty_processes && world_.random.chance(1, 2)};
   duration commit_time_max_;

@@ -25,7 +25,7 @@ constexpr duration change_timeout = seconds{10};
 
 void recovery::run() {
   heal();
-  if (cluster_.at(0).was_asked_to_promote()) let_pending_work_end();
+  if (cluster_.has_had_commands()) let_pending_work_end();
   master_ = choose_master();
   cluster_.on_refused_start([this](node_index index) { force_refused_master(index); });
   cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end; the operator chooses {} as master",
@@ -48,6 +48,7 @@ bool recovery::run_with_arbiter() {
   cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end");
   const auto has_recovered = [this] { return has_converged_on_holder(); };
   let_pending_work_end();
+  if (cluster_.settings().forces_commands && !wait_until(has_recovered, round_timeout)) follow_refusal_advice();
   const bool needs_operator = !wait_until(has_recovered, round_timeout) && !can_recover_alone();
   if (needs_operator) force_takeover();
   if (!wait_until(has_recovered, 3 * round_timeout)) {
@@ -64,6 +65,10 @@ bool recovery::run_with_arbiter() {
 }
 
 void recovery::let_pending_work_end() {
+  // A master waits a minute for a replica that has restarted during its rejoin.
+  if (!wait_until([this] { return !cluster_.has_open_commands(); }, seconds{100})) {
+    cluster_.checks().on_violation(fmt::format("a command has got no answer: {}", describe_replicas()));
+  }
   static_cast<void>(wait_until([] { return false; }, change_timeout));
 }
 
@@ -88,7 +93,7 @@ bool recovery::has_converged_on_holder() {
   for (node_index i = 0; i < cluster_.size(); ++i) {
     if (cluster_.at(i).name() == record->holder.name) master_ = i;
   }
-  if (record->is_paused) cluster_.at(master_).pause_takeover(false);
+  if (record->is_paused) cluster_.issue(master_, {command::kind::resume});
   return !record->is_paused && record->slaves.size() + 1 == cluster_.size() && has_converged();
 }
 
@@ -103,7 +108,7 @@ void recovery::force_takeover() {
     if (replica != nullptr && replica->current_phase() == phase::serving) chosen = &cluster_.at(i);
   }
   cluster_.checks().on_forced();
-  chosen->promote(chosen->name(), /*force=*/true);
+  cluster_.issue(chosen->index(), {command::kind::promote, chosen->name(), /*force=*/true});
   if (!wait_until([this] { return has_converged_on_holder(); }, round_timeout)) follow_refusal_advice();
 }
 
@@ -114,7 +119,7 @@ void recovery::check_handover() {
     // It is asked again if the successor has just dropped out, or an earlier promotion has not ended yet.
     const auto* replica = cluster_.at(successor).replica();
     if (replica != nullptr && replica->accepts_changes()) return true;
-    cluster_.at(master_).promote(cluster_.at(successor).name());
+    cluster_.issue(master_, {command::kind::promote, cluster_.at(successor).name()});
     return false;
   };
   for (int i = 0; i < 5; ++i) cluster_.call(master_);

@@ -12,6 +12,8 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
   scenario settings = scenario::from_seed(random, options.is_long);
   if (options.has_arbiter) settings.add_arbiter(random);
+  prng command_random{~seed};  // so that a seed without commands keeps its run
+  if (options.defect == sabotage::none && options.has_commands) settings.add_commands(command_random);
   trace log{options.trace};
   run_outcome out;
   out.seed = seed;
@@ -21,7 +23,8 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   log.line(simulation.clock().now(), "sim", "seed {}: {}", seed, out.scenario);
   fault_injector faults{simulation, options.defect};
   for (node_index i = 0; i < simulation.size(); ++i) {
-    simulation.desired(i).options.role = i == 0 ? replication::role::master : replication::role::slave;
+    const bool is_master = i == 0 && !settings.options.can_bootstrap;
+    simulation.desired(i).options.role = is_master ? replication::role::master : replication::role::slave;
     simulation.start_later(i, milliseconds{random.chance(1, 3) ? static_cast<std::int64_t>(random.below(3000)) : 1});
   }
   simulation.begin_calls();
@@ -34,7 +37,7 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   bool must_keep_confirmed = settings.policy == operator_policy::careful;
   if (simulation.checks().violation().empty()) {
     if (options.has_arbiter) {
-      must_keep_confirmed = recovery{simulation}.run_with_arbiter();
+      must_keep_confirmed = recovery{simulation}.run_with_arbiter() && !settings.forces_commands;
     } else {
       recovery{simulation}.run();
     }

@@ -13,6 +13,7 @@ struct run_options {
   bool is_long{false};        ///< the phase with faults lasts six times as long
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
   bool has_arbiter{false};    ///< it chooses the master, in place of the operator
+  bool has_commands{true};    ///< whether the seed may add an operator's overlapping commands
 };
 
 /// Simulates one master and its slaves. The same seed and options always give the same run. In the *safety* phase,

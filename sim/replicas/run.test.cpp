@@ -48,12 +48,12 @@ TEST(simulation, produces_every_kind_of_replication_event) {
 }
 
 TEST(simulation, final_check_waits_for_the_restart_of_a_master_whose_disk_failed_as_the_faults_ended) {
-  EXPECT_EQ(run_seed(/*seed=*/7822, {}).violation, "");
+  EXPECT_EQ(run_seed(/*seed=*/7822, {.has_commands = false}).violation, "");
 }
 
 /// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
 TEST(simulation, does_not_blame_the_arbiter_for_a_fault_that_has_waited_for_the_next_change) {
-  EXPECT_EQ(run_seed(785, {.has_arbiter = true}).violation, "");
+  EXPECT_EQ(run_seed(785, {.has_arbiter = true, .has_commands = false}).violation, "");
 }
 
 class sabotaged_simulation : public ::testing::TestWithParam<sabotage> {};

@@ -141,6 +141,16 @@ void scenario::add_arbiter(prng& random) {
   for (std::size_t index = 0; index < nodes; ++index) options.locators.push_back(fmt::format("r{}", index));
 }
 
+void scenario::add_commands(prng& random) {
+  if (policy == operator_policy::careful || random.chance(1, 3)) return;
+  command_interval = one_of(random, std::array<duration, 3>{milliseconds{700}, seconds{2}, seconds{6}});
+  forces_commands = random.chance(1, 4);
+  options.can_bootstrap = !options.has_arbiter && random.chance(1, 2);
+  if (!options.can_bootstrap) return;
+  masters_know_locator = true;
+  for (std::size_t index = 0; index < nodes; ++index) options.locators.push_back(fmt::format("r{}", index));
+}
+
 std::string scenario::describe() const {
   const auto ms = [](duration value) { return std::chrono::duration_cast<milliseconds>(value).count(); };
   const auto& weights = faults;

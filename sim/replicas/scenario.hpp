@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -82,6 +83,10 @@ struct scenario {
   duration fault_interval{std::chrono::seconds{3}};  ///< on average
   duration fault_length_max{std::chrono::seconds{6}};
 
+  /// The mean time between bursts of commands, which overlap each other and the faults. Nothing if there are none.
+  std::optional<duration> command_interval;
+  bool forces_commands{false};  ///< some of them have --force, and so may discard acknowledged changes
+
   network::style transport{network::style::datagrams};
   link_quality quality;
   std::uint32_t disconnects_reported_percent{100};
@@ -111,6 +116,8 @@ struct scenario {
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   void add_arbiter(prng& random);
+  /// Call it last. Without an arbiter, it may let all replicas start as empty slaves that wait for a bootstrap.
+  void add_commands(prng& random);
   [[nodiscard]] std::string describe() const;
 };
 
