@@ -56,6 +56,8 @@ class replica::state {
         starter_{shared_} {}
 
   void start(instant now) {
+    follower_.emplace(shared_);
+    if (shared_.options.has_arbiter) arbitration_.emplace(shared_, shipper_, *follower_, leader_, now);
     if (shared_.journal.meta().lost) loss_ = loss_message(shared_.journal.meta(), shared_.options);
     if (shared_.options.initdb_from_replica) {
       shared_.transit(role_event::copy_at_start);
@@ -96,12 +98,56 @@ class replica::state {
     proceed(now);
   }
 
+  [[nodiscard]] error busy_with(std::string_view operation) const {
+    return {errc::conflict, fmt::format("replica '{}' is busy with {}; try again", shared_.options.name, operation)};
+  }
+
+  /// One operation runs at a time.
+  [[nodiscard]] result<void> check_free() const {
+    if (rejoining_.is_running()) return fail(busy_with("a rejoin"));
+    if (bootstrap_.is_running()) return fail(busy_with("a bootstrap"));
+    return succession_.check_idle();
+  }
+
+  [[nodiscard]] result<void> check_free(bool outranks_rejoin) const {
+    if (arbitration_ && arbitration_->is_pausing()) return fail(busy_with("pausing or resuming failover"));
+    return outranks_rejoin && rejoining_.is_running() ? result<void>{} : check_free();
+  }
+
+  void handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
+    handle_command(id, now, [&](succession&) {
+      auto allowed = check_free(force);
+      if (const auto name = orders_.any_name(); allowed && name && !force && successor != shared_.options.name) {
+        allowed = fail(busy_with(fmt::format("a rejoin of '{}'", *name)));
+      }
+      if (allowed) allowed = succession_.check_request(successor, rejoining_.has_left_role());
+      if (!allowed) return shared_.complete(id, fail(allowed.error()));
+      rejoining_.cancel();
+      succession_.handle_request(id, successor, force, now);
+    });
+  }
+
+  void handle_pause(ticket id, bool pauses, instant now) {
+    handle_command(id, now, [&](succession&) {
+      const auto allowed =
+          arbitration_
+              ? check_free(/*outranks_rejoin=*/true)
+              : fail(errc::conflict, "replica '{}' has no arbiter, so nobody takes over; see Muster.Registry.Arbiter",
+                     shared_.options.name);
+      allowed ? arbitration_->begin_pause(id, pauses, now) : shared_.complete(id, fail(allowed.error()));
+    });
+  }
+
   void handle_bootstrap(ticket id, bool force, instant now) {
-    handle_command(id, now, [&](succession&) { bootstrap_.handle_request(id, force, now); });
+    handle_command(id, now, [&](succession&) {
+      const auto allowed = check_free();
+      allowed ? bootstrap_.handle_request(id, force, now) : shared_.complete(id, fail(allowed.error()));
+    });
   }
 
   void handle_rejoin(ticket id, const std::string& name, instant now) {
     handle_command(id, now, [&](succession&) {
+      if (const auto allowed = check_free(); !allowed) return shared_.complete(id, fail(allowed.error()));
       name == shared_.options.name ? rejoining_.handle_request(id, now) : orders_.handle_request(id, name, now);
     });
   }
@@ -110,6 +156,7 @@ class replica::state {
     if (is_halted()) return;
     detect_pause(now);
     arbitration_->handle_answer(answer, now);
+    if (arbitration_->has_won()) rejoining_.cancel();
     proceed(now);
   }
 
@@ -125,6 +172,7 @@ class replica::state {
   void handle_peer_gone(peer_id peer, instant now) {
     detect_pause(now);
     shipper_.handle_peer_gone(peer, now);
+    rejoining_.handle_peer_gone(peer);
     if (copier_) copier_->handle_peer_gone(peer, now);
     if (follower_) follower_->handle_peer_gone(peer, now);
     proceed(now);
@@ -148,7 +196,9 @@ class replica::state {
     switch (owner) {
       case step_owner::none:
       case step_owner::flush: break;
-      case step_owner::starter: starter_.handle_committed(outcome); break;
+      case step_owner::starter:
+        if (!is_stopped_) starter_.handle_committed(outcome);
+        break;
       case step_owner::succession: succession_.handle_committed(outcome, now); break;
       case step_owner::leader: leader_->handle_committed(outcome, now); break;
       case step_owner::follower: follower_->handle_committed(outcome, now); break;
@@ -227,7 +277,8 @@ class replica::state {
     halt(refusal::session_unwanted,
          {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
     // Store the metadata that is only in memory so far, such as `history::acknowledged`.
-    if (shared_.current_step_owner == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
+    if (shared_.current_step_owner == step_owner::none && shared_.journal.flush_due() != instant_never &&
+        shared_.phase() != phase::copying) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
     is_stopped_ = true;
@@ -248,9 +299,10 @@ class replica::state {
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
-    if (arbitration_ && shared_.phase() != phase::copying) out = std::min(out, arbitration_->next_deadline());
+    if (arbitration_) out = std::min(out, arbitration_->next_deadline());
     if (is_replaceable_master()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
-    return leader_ || follower_ ? std::min(out, shared_.journal.flush_due()) : out;
+    return may_flush() && shared_.current_step_owner == step_owner::none ? std::min(out, shared_.journal.flush_due())
+                                                                         : out;
   }
 
   // --- state ---
@@ -299,7 +351,7 @@ class replica::state {
   [[nodiscard]] const std::string& trouble() const noexcept {
     if (shared_.journal.meta().lost && shared_.trouble.empty()) return loss_;
     for (const auto* text :
-         {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt, &shared_.later_term, &shared_.bootstrap_advice}) {
+         {&shared_.trouble, &shared_.doubt, &shared_.storage_trouble, &shared_.later_term, &shared_.bootstrap_advice}) {
       if (!text->empty()) return *text;
     }
     return shared_.arbiter_trouble;
@@ -317,7 +369,7 @@ class replica::state {
 
   /// This master knows other replicas, one of which could be promoted.
   [[nodiscard]] bool is_replaceable_master() const noexcept {
-    return leader_ && !shared_.journal.meta().known_replicas.empty();
+    return shared_.is_master_now() && !shared_.journal.meta().known_replicas.empty();
   }
 
   [[nodiscard]] bool is_halted() const noexcept {
@@ -350,7 +402,7 @@ class replica::state {
   void dispatch(peer_id from, const describe& received, instant now) {
     shared_.send(from, description{.round = received.round, .from = shared_.describe_self()});
     observe(received.from, now);
-    if (succession_.check_idle()) homecoming_.handle_describe(from, received, now);
+    if (check_free()) homecoming_.handle_describe(from, received, now);
   }
 
   void dispatch(peer_id from, const description& received, instant now) {
@@ -361,13 +413,12 @@ class replica::state {
     if (copier_) copier_->handle_description(from, received, now);
     if (follower_) follower_->handle_description(from, received, now);
     observe(received.from, now);
-    if (succession_.check_idle()) homecoming_.handle_description(from, received.from, now);
+    if (check_free()) homecoming_.handle_description(from, received.from, now);
   }
 
   void dispatch(peer_id from, const open& received, instant now) {
     observe(received.from, now);
     shipper_.handle_open(from, received, now);
-    advance_leader(now);
   }
 
   void dispatch(peer_id from, const refused& received, instant now) {
@@ -390,27 +441,25 @@ class replica::state {
     if (follower_) follower_->handle_snapshot_chunk(from, std::move(received), now);
   }
 
-  void dispatch(peer_id from, const appended& received, instant now) {
-    shipper_.handle_appended(from, received, now);
-    advance_leader(now);
-  }
+  void dispatch(peer_id from, const appended& received, instant now) { shipper_.handle_appended(from, received, now); }
 
   void dispatch(peer_id from, const snapshot_received& received, instant now) {
     shipper_.handle_snapshot_received(from, received, now);
-    advance_leader(now);
   }
 
   void dispatch(peer_id from, const closed& received, instant now) {
     if (copier_) copier_->handle_closed(from, received, now);
     if (!shipper_.handle_closed(from, received, now) && follower_ && follower_->master_peer()) {
       follower_->handle_closed(from, received, now);
-      if (!follower_->master_peer() && received.reason == refusal::handed_over) succession_.handle_appointment(now);
+      if (!follower_->master_peer() && received.reason == refusal::handed_over) {
+        rejoining_.cancel();
+        succession_.handle_appointment(now);
+      }
     }
-    advance_leader(now);
   }
 
   void dispatch(peer_id from, const rejoin& received, instant now) {
-    if (received.reached == rejoin::step::order) return rejoining_.handle_order(from, received, now);
+    if (received.reached == rejoin::step::order) return rejoining_.handle_order(from, received, check_free(), now);
     if (received.reached == rejoin::step::done) disputes_.observe(received.from, now);
     orders_.handle_answer(received, now);
   }
@@ -432,25 +481,40 @@ class replica::state {
 
   /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
   void proceed(instant now) {
-    if (is_halted()) return;
+    if (!is_halted()) {
+      if (arbitration_) arbitration_->proceed_with_pause(now);
+      succession_.expire(now);
+    }
+    for (std::optional<phase> before; !is_halted() && std::exchange(before, shared_.phase()) != shared_.phase();) {
+      advance_parts(now);
+    }
+    if (is_halted()) return interrupt_commands();
+    referral_.proceed(now);
+    bootstrap_.update_advice(now);
+    if (may_flush() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
+      shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
+    }
+  }
+
+  [[nodiscard]] bool may_flush() const { return leader_ || !follower_->is_retired(); }
+
+  void advance_parts(instant now) {
     if (orders_.proceed(now)) leader_->search_soon(now);
+    if (copier_ && (rejoining_.is_running() || !rejoining_.owns_copy())) copier_->proceed(now);
+    rejoining_.proceed(arbitration_ && arbitration_->is_claiming(), arbitration_ ? &arbitration_->watch() : nullptr,
+                       now);
     if (arbitration_ && shared_.phase() == phase::copying) arbitration_->forget_history();
-    if (copier_) copier_->proceed(now);
-    rejoining_.proceed(!succession_.check_idle() || (arbitration_ && arbitration_->is_claiming()), now);
     const bool has_copy_ended = copier_ && copier_->outcome() && shared_.current_step_owner == step_owner::none;
     if (has_copy_ended && homecoming_.is_copying()) {
       homecoming_.finish(now);
     } else if (has_copy_ended) {
       const result<void> outcome = *copier_->outcome();
       copier_.reset();
-      if (!outcome) {
-        starter_.refuse(outcome.error().message);
-        return;
-      }
+      if (!outcome) return starter_.refuse(outcome.error().message);
       starter_.start_as(shared_.role(), now);
     }
-    if (leader_) advance_leader(now);
-    succession_.proceed(now);
+    advance_leader(now);
+    succession_.proceed(rejoining_.is_running(), now);
     bootstrap_.proceed(now);
     starter_.begin_steps();
     if (starter_.take_done()) {
@@ -458,34 +522,35 @@ class replica::state {
         leader_.emplace(shared_, shipper_);
         leader_->start(now);
         starter_.depose_predecessors();
+        if (shared_.is_master_now()) rejoining_.cancel();
       } else {
-        if (!follower_) follower_.emplace(shared_);
-        follower_->start(now);
-        if (shared_.options.has_arbiter && !arbitration_) {
-          arbitration_.emplace(shared_, shipper_, *follower_, leader_, now);
-        }
+        follower_->restart(now);
+        if (arbitration_) arbitration_->begin_following(now);
+        if (rejoining_.is_running()) return advance_parts(now);
       }
-      succession_.proceed(now);
+      succession_.proceed(rejoining_.is_running(), now);
     }
-    if (arbitration_ && shared_.phase() != phase::copying) {
+    if (arbitration_) {
       arbitration_->proceed(now);
       advance_leader(now);
     }
-    referral_.proceed(now);
-    if (follower_) follower_->begin_steps(now);
-    if ((leader_ || follower_) && shared_.current_step_owner == step_owner::none &&
-        now >= shared_.journal.flush_due()) {
-      shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
-    }
+    follower_->begin_steps(now);
   }
 
-  void halt(refusal reason, const error& cause, instant now) {
+  void interrupt_commands() {
     succession_.interrupt();
     bootstrap_.interrupt();
     rejoining_.interrupt();
-    orders_.interrupt();
+    if (!arbitration_) return;
+    arbitration_->finish_pause(
+        fail(errc::outcome_unknown, "replica '{}' has stopped or changed its role meanwhile", shared_.options.name));
+  }
+
+  void halt(refusal reason, const error& cause, instant now) {
+    interrupt_commands();
     if (leader_) {
       leader_->stop(reason, cause);
+      orders_.interrupt();
     } else {
       shipper_.close_all(reason, cause.message);
     }
@@ -550,12 +615,10 @@ void replica::handle_proposal(ticket id, bytes change, instant now) {
 }
 void replica::handle_barrier(ticket id, instant now) { state_->handle_barrier(id, now); }
 void replica::handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
-  state_->handle_command(id, now, [&](succession& roles) { roles.handle_request(id, successor, force, now); });
+  state_->handle_promotion(id, successor, force, now);
 }
 
-void replica::handle_takeover_pause(ticket id, bool pauses, instant now) {
-  state_->handle_command(id, now, [&](succession& roles) { roles.handle_pause(id, pauses, now); });
-}
+void replica::handle_takeover_pause(ticket id, bool pauses, instant now) { state_->handle_pause(id, pauses, now); }
 
 void replica::handle_bootstrap(ticket id, bool force, instant now) { state_->handle_bootstrap(id, force, now); }
 void replica::handle_rejoin(ticket id, const std::string& name, instant now) { state_->handle_rejoin(id, name, now); }
@@ -620,7 +683,9 @@ bool replica::is_outdated() const noexcept {
 const std::optional<self_description>& replica::better_replica() const noexcept {
   return state_->for_clients().target();
 }
-bool replica::is_cut_off() const noexcept { return state_->dealings() && state_->dealings()->is_cut_off(); }
+bool replica::is_cut_off() const noexcept {
+  return current_phase() != phase::failed && state_->dealings() && state_->dealings()->is_cut_off();
+}
 bool replica::awaits_founding() const noexcept {
   return state_->dealings() ? state_->dealings()->awaits_founding() : !state_->shared().bootstrap_advice.empty();
 }

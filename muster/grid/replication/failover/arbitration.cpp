@@ -33,8 +33,49 @@ std::optional<std::string> arbitration::successor() const {
 
 void arbitration::stand_by(instant now, duration restraint) {
   in_sync_.reset();
-  last_search_end_.reset();  // a read that began as holder decides nothing
-  claim_not_before_ = now + restraint;
+  next_claim_not_before_ = now + restraint;
+}
+
+void arbitration::begin_following(instant now) {
+  if (call_owner_ == call_owner::role) call_owner_ = call_owner::nobody;
+  last_search_end_.reset();
+  probe_.reset();
+  term_check_began_at_.reset();
+  sighting_.emplace(shared_.options);
+  claim_not_before_ = std::exchange(next_claim_not_before_, {});
+  founding_not_before_ = now + 2 * shared_.options.startup_search_timeout;
+}
+
+void arbitration::begin_pause(ticket caller, bool pauses, instant now) {
+  pause_ = pause_request{caller, pauses, now + shared_.options.handover_timeout};
+}
+
+void arbitration::proceed_with_pause(instant now) {
+  if (!pause_) return;
+  if (now >= pause_->deadline)
+    return finish_pause(fail(errc::outcome_unknown, "the arbiter has not confirmed it in time"));
+  if (watch_.is_calling()) return;
+  call(std::nullopt, now);
+  call_owner_ = call_owner::pause;
+}
+
+void arbitration::continue_pause(record_watch::news news, instant now) {
+  using enum record_watch::news;
+  if (news == written) finish_pause({});
+  if (news == failed) finish_pause(fail(errc::unavailable, "the arbiter has not confirmed it: {}", watch_.failure()));
+  if (news != read) return;
+  if (const auto usable = check_record(record(), shared_.history()); !usable) return finish_pause(usable);
+  grid_record next = *record();
+  next.is_paused = pause_->pauses;
+  call(std::move(next), now);
+  call_owner_ = call_owner::pause;
+}
+
+void arbitration::finish_pause(const result<void>& outcome) {
+  if (!pause_) return;
+  shared_.complete(std::exchange(pause_, std::nullopt)->caller, outcome.map([this] { return shared_.history().last; }));
+  if (call_owner_ == call_owner::pause) call_owner_ = call_owner::nobody;
+  call_due_ = {};
 }
 
 grid_record arbitration::own_record() const {
@@ -51,6 +92,7 @@ grid_record arbitration::own_record() const {
 
 void arbitration::call(std::optional<grid_record> replacement, instant now) {
   is_order_sent_ = order_.has_value();
+  call_owner_ = call_owner::role;
   call_due_ = now + shared_.options.takeover_timeout / 5;
   replacement ? watch_.write(*std::move(replacement), now) : watch_.read(now);
 }
@@ -71,8 +113,16 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
     if (record()) others_.forget_answers();
     if (check_record(record(), shared_.history())) is_paused_ = record()->is_paused;
   }
+  const bool is_role_running = in_sync_ ? shared_.phase() == phase::serving : !follower_.is_retired();
+  if (call_owner_ != call_owner::role || !is_role_running) {
+    may_renew_ = false;
+    if (news == written) obstacle_.clear();
+    if (news == conflict) call_due_ = now;
+    if (call_owner_ == call_owner::pause) continue_pause(news, now);
+    return update_trouble(now);
+  }
   if (news != read) term_check_began_at_.reset();
-  if (news == read && !in_sync_) sighting_.handle_read(record(), watch_.called_at(), follower_.last_contact(), now);
+  if (news == read && !in_sync_) sighting_->handle_read(record(), watch_.called_at(), follower_.last_contact(), now);
   if (news == conflict || news == failed) probe_.reset();
   if (news != written && std::exchange(claim_, std::nullopt)) follower_.start(now);
   switch (news) {
@@ -88,7 +138,7 @@ void arbitration::handle_written() {
   obstacle_.clear();
   if (claim_) {
     won_ = std::exchange(claim_, std::nullopt);
-    in_sync_.emplace(shared_, shipper_, won_->record, watch_.called_at());
+    in_sync_.emplace(shared_, shipper_, won_->record, won_->former_holder, watch_.called_at());
     return;
   }
   if (in_sync_) in_sync_->handle_written(record()->slaves, watch_.called_at());
@@ -98,8 +148,8 @@ void arbitration::handle_written() {
 void arbitration::proceed(instant now) {
   deadline_ = instant_never;
   awaits_founding_ = is_record_missing_ && !shared_.history().has_database() && !others_.replica_with_data(now);
-  is_cut_off_ = !in_sync_ && sighting_.is_out_of_reach(follower_.last_contact(), now);
-  if (!in_sync_) {
+  is_cut_off_ = !follower_.is_retired() && sighting_->is_out_of_reach(follower_.last_contact(), now);
+  if (!follower_.is_retired()) {
     proceed_as_slave(now);
   } else if (shared_.phase() == phase::serving && !successor()) {
     proceed_as_holder(now);
@@ -122,7 +172,6 @@ void arbitration::proceed_as_holder(instant now) {
   in_sync_->handle_writing(slaves);
   grid_record next = own_record();
   next.slaves = std::move(slaves);
-  if (order_ && order_->pauses) next.is_paused = *order_->pauses;
   call(std::move(next), now);
 }
 
@@ -166,12 +215,6 @@ bool arbitration::has_stranded_quorum(instant now) const {
 }
 
 void arbitration::consider_claim(instant now) {
-  if (order_ && order_->pauses) {
-    if (const auto usable = check_record(record(), shared_.history()); !usable) return finish_order(usable);
-    grid_record next = *record();
-    next.is_paused = *order_->pauses;
-    return call(std::move(next), now);
-  }
   if (!last_search_end_ || follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
   if (shared_.history().terms.current() != term_before_call_) return;
   const duration timeout = shared_.options.takeover_timeout;
@@ -189,7 +232,9 @@ void arbitration::consider_claim(instant now) {
                               .has_stranded_quorum = has_stranded_quorum(now),
                               .awaited_locators = awaited,
                               .record_removal = shared_.options.record_removal,
-                              .contacts = &shared_.contacts},
+                              .contacts = &shared_.contacts,
+                              .was_paused = is_paused_,
+                              .active_slaves_min = shared_.options.active_slaves_min},
                              shared_.random);
   if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
   if (!verdict) {

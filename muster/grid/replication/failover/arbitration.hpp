@@ -23,7 +23,6 @@ class arbitration {
   /// A request from outside. One without content is fulfilled by the holder's next renewal.
   struct order {
     replication::mandate mandate{};
-    std::optional<bool> pauses{};
   };
   /// Replaces the previous order. It ends in `take_outcome`, or with a mandate for a slave perhaps in `take_won_claim`.
   void set_order(std::optional<order> next);
@@ -35,6 +34,16 @@ class arbitration {
   /// This replica is a slave again, and leaves the next claim to the others for `restraint`.
   void stand_by(instant now, duration restraint);
 
+  /// Forgets what this replica has concluded in its previous role.
+  void begin_following(instant now);
+
+  /// A pause reads and writes the record by itself, in any role.
+  void begin_pause(ticket caller, bool pauses, instant now);
+  void proceed_with_pause(instant now);
+  void finish_pause(const result<void>& outcome);
+  [[nodiscard]] bool is_pausing() const noexcept { return pause_.has_value(); }
+  [[nodiscard]] const record_watch& watch() const noexcept { return watch_; }
+
   /// This replica gives up its history, so what others have said about that no longer counts.
   void forget_history() { furthest_ = furthest_before_call_ = {}; }
   /// Called with what each other replica says about itself.
@@ -44,8 +53,11 @@ class arbitration {
   void handle_answer(const result<arbiter::record>& answer, instant now);
   /// Call it after each input.
   void proceed(instant now);
-  [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
+  [[nodiscard]] instant next_deadline() const noexcept {
+    return std::min(deadline_, pause_ ? pause_->deadline : instant_never);
+  }
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return watch_.record(); }
+  [[nodiscard]] bool has_won() const noexcept { return won_.has_value(); }
   [[nodiscard]] bool is_claiming() const noexcept { return claim_ || won_; }
   [[nodiscard]] bool is_arbiter_away() const noexcept { return is_arbiter_away_; }
   /// See `replica::is_cut_off`.
@@ -79,6 +91,16 @@ class arbitration {
   bool is_paused_{false};          ///< by the last record that was usable
   std::string obstacle_;           ///< what is wrong with the record
 
+  struct pause_request {
+    ticket caller;
+    bool pauses;
+    instant deadline;
+  };
+  enum class call_owner : std::uint8_t { role, pause, nobody };
+  void continue_pause(record_watch::news news, instant now);
+  std::optional<pause_request> pause_;
+  call_owner call_owner_{call_owner::nobody};
+
   std::optional<order> order_;
   bool is_order_sent_{false};  ///< the last call began after `set_order`
   std::optional<result<void>> outcome_;
@@ -87,11 +109,12 @@ class arbitration {
   std::optional<claim> claim_;  ///< it is being written
   std::optional<claim> won_;
   std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
-  master_sighting sighting_{shared_.options};
+  std::optional<master_sighting> sighting_;
   bool is_cut_off_{false};
   emptiness_check others_{shared_.options, shared_.contacts};
   instant claim_not_before_{};
-  const instant founding_not_before_;
+  instant next_claim_not_before_{};
+  instant founding_not_before_;
   bool awaits_founding_{false};
   std::optional<instant> last_search_end_;  ///< before the last call
   history furthest_;

@@ -5,14 +5,14 @@
 namespace muster::replication {
 
 in_sync_set::in_sync_set(shared_state& shared, const log_shipper& shipper, const grid_record& claimed,
-                         instant claimed_at)
+                         const listed_replica& former_holder, instant claimed_at)
     : shared_{shared},
       shipper_{shipper},
       inherited_{shared.history().last},
       expected_{claimed.slaves},
       arrival_deadline_{claimed_at + shared.options.join_timeout} {
   shared_.renewed_at = claimed_at;
-  if (!expected_.empty()) expected_.pop_back();  // a claim lists the old holder last
+  std::erase(expected_, former_holder);
   shared_.awaited_slaves = claimed.slaves;
   // Any replica may still take over from a founder. No session matches this entry, so the first write must remove it.
   if (claimed.is_founding) shared_.awaited_slaves.emplace_back();

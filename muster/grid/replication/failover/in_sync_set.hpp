@@ -12,7 +12,8 @@ namespace muster::replication {
 class in_sync_set {
  public:
   /// `claimed` is the record with which this replica has taken over, in a call that began at `claimed_at`.
-  in_sync_set(shared_state& shared, const log_shipper& shipper, const grid_record& claimed, instant claimed_at);
+  in_sync_set(shared_state& shared, const log_shipper& shipper, const grid_record& claimed,
+              const listed_replica& former_holder, instant claimed_at);
   in_sync_set(const in_sync_set&) = delete;
   in_sync_set& operator=(const in_sync_set&) = delete;
   ~in_sync_set();

@@ -31,6 +31,8 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
   }
   const bool has_changed = std::exchange(version_, answer->version) != answer->version;
   if (has_changed || !unchanged_since_) unchanged_since_ = now;
+  if (has_changed && record_) changed_after_ = confirmed_at_;
+  confirmed_at_ = called_at_;
   if (has_changed) has_failed_to_write_ = false;
   if (!has_failed_to_write_) failing_since_.reset();
   return is_writing_ ? news::written : news::read;

@@ -29,6 +29,8 @@ class record_watch {
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return record_; }
   /// No replica has written the record for this long, although the arbiter has answered all that time.
   [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
+  /// Whether the record was certainly written after `time`.
+  [[nodiscard]] bool has_changed_since(instant time) const noexcept { return changed_after_ >= time; }
   /// Why the last call has failed.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// The calls have failed for longer than an election in the arbiter takes.
@@ -45,6 +47,8 @@ class record_watch {
   bool is_calling_{false};
   bool is_writing_{false};
   instant called_at_{};
+  instant confirmed_at_{instant::min()};  ///< when the last successful call began
+  instant changed_after_{instant::min()};
   std::optional<instant> unchanged_since_;
   std::optional<instant> failing_since_;
   bool has_failed_to_write_{false};  ///< then a good read proves nothing: the arbiter may be full, or deny the right

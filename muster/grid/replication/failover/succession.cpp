@@ -8,12 +8,13 @@ namespace muster::replication {
 
 result<void> succession::check_idle() const {
   if (stage_ == stage::idle) return {};
-  return fail(errc::conflict, "replica '{}' is busy with a change of roles; try again", shared_.options.name);
+  const auto& name = shared_.options.name;
+  return fail(errc::conflict, "replica '{}' is busy with {}; try again", name,
+              successor_ == name ? "its promotion" : fmt::format("a switchover to '{}'", successor_));
 }
 
-result<void> succession::check_request(const std::string& successor) const {
+result<void> succession::check_request(const std::string& successor, bool cancels_copy) const {
   const auto& name = shared_.options.name;
-  if (auto idle = check_idle(); !idle) return idle;
   if (shared_.phase() == phase::serving) {
     if (!own_.arbitration &&
         std::ranges::count(own_.shipper.listable_slaves({}), successor, &listed_replica::name) != 0) {
@@ -23,8 +24,7 @@ result<void> succession::check_request(const std::string& successor) const {
     if (successor == name || own_.shipper.peer_of(successor)) return {};
     return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
   }
-  if (shared_.role() == role::master || !own_.follower || shared_.phase() == phase::storing_role ||
-      shared_.phase() == phase::copying || !shared_.history().has_database()) {
+  if ((own_.follower->is_retired() && !cancels_copy) || !shared_.history().has_database()) {
     return fail(errc::unavailable, "replica '{}' is starting, is read-only or has stepped down", name);
   }
   if (const auto master = own_.follower->current_master()) {
@@ -35,7 +35,6 @@ result<void> succession::check_request(const std::string& successor) const {
 }
 
 void succession::handle_request(ticket id, const std::string& successor, bool force, instant now) {
-  if (const auto allowed = check_request(successor); !allowed) return shared_.complete(id, fail(allowed.error()));
   caller_ = id;
   successor_ = successor;
   shared_.unasked.clear();
@@ -51,18 +50,6 @@ void succession::handle_request(ticket id, const std::string& successor, bool fo
   is_self ? finish({}) : begin_draining(now);
 }
 
-void succession::handle_pause(ticket id, bool pauses, instant now) {
-  if (!own_.arbitration) {
-    return shared_.complete(
-        id, fail(errc::conflict, "replica '{}' has no arbiter, so nobody takes over; see Muster.Registry.Arbiter",
-                 shared_.options.name));
-  }
-  if (const auto idle = check_idle(); !idle) return shared_.complete(id, fail(idle.error()));
-  caller_ = id;
-  successor_.clear();
-  ask_arbiter({.pauses = pauses}, now);
-}
-
 void succession::handle_appointment(instant now) {
   // In that stage, the successor has served and hands the role straight back.
   stage_ == stage::awaiting_successor ? finish({}) : interrupt();
@@ -71,9 +58,12 @@ void succession::handle_appointment(instant now) {
 }
 
 void succession::begin_promotion(mandate source, instant now) {
+  mandate_ = source;
+  stage_ = stage::awaiting_follower;
+  if (own_.follower->is_retired()) return;
   if (own_.arbitration) return ask_arbiter({source}, now);
   own_.follower->stand_for_master();
-  shared_.options.force = source == mandate::forced;
+  own_.follower->retire();
   stage_ = stage::awaiting_store;
 }
 
@@ -119,10 +109,7 @@ void succession::ask_arbiter(arbitration::order order, instant now) {
 
 void succession::await_arbiter(instant now) {
   const auto outcome = own_.arbitration->take_outcome();
-  if (!outcome) {
-    if (now >= deadline_) finish(fail(errc::outcome_unknown, "the arbiter has not confirmed it in time"));
-    return;
-  }
+  if (!outcome) return;
   if (!*outcome || successor_.empty() || successor_ == shared_.options.name) return finish(*outcome);
   if (std::ranges::count(own_.arbitration->record()->names(), successor_) != 0) return begin_draining(now);
   finish(
@@ -134,6 +121,7 @@ void succession::follow_arbiter(instant now) {
     if (successor_ != shared_.options.name) interrupt();
     own_.arbitration->set_order(std::nullopt);
     won_ = std::move(won);
+    own_.follower->retire();
     successor_ = shared_.options.name;
     stage_ = stage::awaiting_store;
     deadline_ = instant_never;
@@ -145,35 +133,51 @@ void succession::follow_arbiter(instant now) {
 }
 
 void succession::leave_stepped_down(instant now) {
+  if (stage_ != stage::resigning) interrupt();
+  if (shared_.current_step_owner != step_owner::none) return;
   const auto vacancy = own_.leader->take_vacancy();
-  if (shared_.current_step_owner != step_owner::none || !(vacancy || own_.leader->has_given_way())) return;
-  interrupt();
+  if (!vacancy && !own_.leader->has_given_way()) return own_.leader->settle(now);
   if (own_.leader->has_given_way()) return become_slave(/*restraint=*/{}, now);
   own_.leader.reset();
   own_.starter.resume(*vacancy);
 }
 
-void succession::proceed(instant now) {
+void succession::expire(instant now) {
+  if (own_.arbitration && stage_ == stage::asking_arbiter) {
+    await_arbiter(now);
+    if (!own_.leader) follow_arbiter(now);
+  }
+  if (now < deadline_) return;
+  if (stage_ == stage::draining) return resign_if_drained(now);
+  if (stage_ == stage::asking_arbiter)
+    return finish(fail(errc::outcome_unknown, "the arbiter has not confirmed it in time"));
+  finish(fail(errc::outcome_unknown,
+              "'{}' has resigned, but has not seen '{}' take over; if there is no master now, promote a replica again",
+              shared_.options.name, successor_));
+}
+
+void succession::proceed(bool is_busy, instant now) {
+  if (stage_ == stage::asking_arbiter) await_arbiter(now);
   if (own_.arbitration) follow_arbiter(now);
   if (own_.leader && shared_.phase() == phase::stepped_down) leave_stepped_down(now);
   switch (stage_) {
-    case stage::idle: return leave_full_disk(now);
-    case stage::resigning: return;
-    case stage::asking_arbiter: return await_arbiter(now);
+    case stage::idle: return is_busy ? void() : leave_full_disk(now);
+    case stage::resigning:
+    case stage::asking_arbiter: return;
     case stage::draining: return resign_if_drained(now);
     case stage::awaiting_successor:
       if (shared_.phase() == phase::active && own_.follower->last_master() == successor_) return finish({});
-      if (now < deadline_) return;
-      return finish(
-          fail(errc::outcome_unknown,
-               "'{}' has resigned, but has not seen '{}' take over; if there is no master now, promote a replica again",
-               shared_.options.name, successor_));
+      return;
+    case stage::awaiting_follower:
+      if (own_.follower->is_retired()) return;
+      begin_promotion(mandate_, now);
+      return proceed(is_busy, now);
     case stage::awaiting_store:
-      if (shared_.current_step_owner != step_owner::none) return;
+      if (shared_.current_step_owner != step_owner::none || own_.follower->is_writing()) return;
       stage_ = stage::starting;
       if (won_) return own_.starter.take_over(*std::exchange(won_, std::nullopt));
       // After a handover no replica can be ahead, and asking would make callers wait for each one that is silent.
-      return own_.starter.promote(/*asks_others=*/caller_.has_value(), now);
+      return own_.starter.promote(/*asks_others=*/caller_.has_value(), mandate_ == mandate::forced, now);
     case stage::starting:
       if (own_.leader) return finish({});
       if (shared_.role() == role::master) return;

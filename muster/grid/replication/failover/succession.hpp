@@ -32,11 +32,13 @@ class succession {
   void handle_request(ticket id, const std::string& successor, bool force, instant now);
   /// This slave's master has handed over to it.
   void handle_appointment(instant now);
-  /// See `replica::handle_takeover_pause`.
-  void handle_pause(ticket id, bool pauses, instant now);
+  /// `cancels_copy`: a forced promotion has ended a rejoin, so the replica is about to be an ordinary slave again.
+  [[nodiscard]] result<void> check_request(const std::string& successor, bool cancels_copy) const;
   void handle_committed(const result<void>& outcome, instant now);
   /// Call it after each input.
-  void proceed(instant now);
+  void proceed(bool is_busy, instant now);
+  /// Ends a request whose time is up.
+  void expire(instant now);
   /// Ends the request in progress, because something else has changed the role or stopped the replica.
   void interrupt();
   /// Fails with `conflict` during a change of roles.
@@ -55,11 +57,11 @@ class succession {
     resigning,
     awaiting_successor,
     // A slave that becomes master:
+    awaiting_follower,
     awaiting_store,
     starting,
   };
 
-  [[nodiscard]] result<void> check_request(const std::string& successor) const;
   void begin_promotion(mandate source, instant now);
   /// A master that cannot store changes begins to hand over, if a slave in sync may have room.
   void leave_full_disk(instant now);
@@ -80,6 +82,7 @@ class succession {
   stage stage_{stage::idle};
   std::optional<ticket> caller_;  ///< none after `handle_appointment`
   std::string successor_;
+  mandate mandate_{};
   std::optional<claim> won_;
   instant deadline_{instant_never};
   instant ignores_full_disk_until_{instant::min()};

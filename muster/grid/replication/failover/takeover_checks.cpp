@@ -17,7 +17,7 @@ claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
   next.slaves.push_back(std::exchange(next.holder, listing_of(slave.self)));
   std::erase_if(next.slaves, [&](const listed_replica& other) { return other == next.holder || next.is_founding; });
-  return {std::move(next), std::move(reason)};
+  return {std::move(next), std::move(reason), slave.record->holder};
 }
 
 /// A slave with further changes would have to drop them and fetch a snapshot, so it goes first.
@@ -27,12 +27,24 @@ bool is_behind_a_listed_slave(const candidacy& slave) {
   });
 }
 
+bool would_stop_working_grid(const candidacy& slave) {
+  const bool is_master_gone =
+      slave.is_expired || slave.has_seen_master_end || slave.record->holder == listing_of(slave.self);
+  return !is_master_gone && (slave.others ? slave.others->size() : 0) < slave.active_slaves_min;
+}
+
 claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
   const grid_record& record = *slave.record;
   const auto because = [&](std::string_view fate) {
     return succeed_holder(slave, fmt::format("master '{}' {}", record.holder.name, fate), random);
   };
   const bool has_followed_holder = record.term == slave.self.history.terms.current();
+  if (slave.mandate == mandate::promotion && would_stop_working_grid(slave)) {
+    return fail(errc::conflict,
+                "master '{}' may still be working, and this replica reaches too few slaves to accept changes "
+                "(Muster.Registry.MinActiveSlaves is {}); repair the network, or use --force",
+                record.holder.name, slave.active_slaves_min);
+  }
   if (slave.mandate >= mandate::promotion) return because("is replaced by an operator");
   if (slave.mandate == mandate::handover && has_followed_holder) return because("has handed over");
   if (record.holder == listing_of(slave.self)) return because("resumes its role");
@@ -62,6 +74,7 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
     if (!accepted) return fail(accepted.error());
   }
   grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
+  next.is_paused = slave.record ? slave.record->is_paused : slave.was_paused;
   // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
   if (slave.mandate == mandate::none) return claim{next, "the master adopts the arbiter"};
   const auto highest =

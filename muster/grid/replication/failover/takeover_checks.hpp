@@ -36,11 +36,14 @@ struct candidacy {
   std::span<const std::string> awaited_locators{};  ///< those of `contact_book::locators` that have not answered yet
   std::string_view record_removal{};                ///< see `options::record_removal`
   const contact_book* contacts{nullptr};
+  bool was_paused{false};  ///< by the last usable record that it has read
+  std::size_t active_slaves_min{0};
 };
 
 struct claim {
   grid_record record;
   std::string reason;
+  listed_replica former_holder{};  ///< may be the claimant itself
 };
 
 /// The record to write, or nothing if the slave should wait. An error says what an operator must do.

@@ -192,7 +192,7 @@ void leader::answer_callers(instant now) {
 }
 
 void leader::observe(const self_description& other, instant now) {
-  if (!shared_.is_master_now() && shared_.phase() != phase::stepped_down) return;
+  if (!shared_.is_master_now() && !is_settled_) return;
   const self_description self = shared_.describe_self();
   const auto reason = reason_to_step_down(self, other);
   if (reason && shared_.phase() != phase::read_only) return defer_to(other, *reason, now);
@@ -235,11 +235,17 @@ void leader::defer_to(const self_description& other, const std::string& reason, 
   if (is_successor) way_back_ = way_back::by_vacancy;
   shared_.report(event_kind::stepped_down, other.name, shared_.trouble);
   step_down(refusal::stepped_down, shared_.trouble);
-  search_for_masters(now);  // so that the other master learns of it
+}
+
+void leader::settle(instant now) {
+  if (std::exchange(is_settled_, true)) return;
+  reported_master_.clear();
+  search_for_masters(now);
 }
 
 void leader::give_way(const std::string& evidence) {
   way_back_ = way_back::as_slave;
+  is_settled_ = false;
   shared_.trouble = fmt::format("'{}' is not the master any more: {}", shared_.options.name, evidence);
   shared_.report(event_kind::became_slave, shared_.options.name, shared_.trouble);
   step_down(refusal::not_master, shared_.trouble);
@@ -267,7 +273,7 @@ void leader::stop(refusal reason, const error& uncommitted) {
 }
 
 void leader::handle_tick(instant now) {
-  if (shared_.phase() == phase::stepped_down) {
+  if (is_settled_) {
     if (search_.is_over(now)) note_vacancy();
     // It goes on announcing itself, so that the others keep reporting it.
     if (now >= search_due_) search_for_masters(now);
@@ -281,7 +287,7 @@ void leader::handle_tick(instant now) {
 }
 
 instant leader::next_deadline() const {
-  if (shared_.phase() == phase::stepped_down) return std::min(search_due_, search_.deadline());
+  if (is_settled_) return std::min(search_due_, search_.deadline());
   if (!shared_.is_master_now()) return instant_never;
   if (is_verifying_) return search_.deadline();
   const bool is_batch_waiting = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;

@@ -61,6 +61,8 @@ class leader {
   [[nodiscard]] std::optional<std::vector<self_description>> take_vacancy() {
     return std::exchange(vacancy_, std::nullopt);
   }
+  /// After the last write of a master that has stepped down: begins to search, so that the other master learns of it.
+  void settle(instant now);
   /// Leaves the phase `serving`, and calls `stop`.
   void step_down(refusal reason, const std::string& text);
   /// Uncommitted proposals get the error `uncommitted`; committed ones that the slaves have not acknowledged get
@@ -112,6 +114,7 @@ class leader {
   /// The size limit of the next batch. It falls to 1 after a failed commit: if the disk is full, a change that frees
   /// space may still succeed alone. It doubles with each successful commit.
   std::size_t batch_changes_max_{1};
+  bool is_settled_{false};
   std::string reported_master_;
   way_back way_back_{way_back::none};
   std::optional<std::vector<self_description>> vacancy_;

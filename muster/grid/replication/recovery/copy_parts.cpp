@@ -16,9 +16,11 @@ void copy_parts::leave_role(const std::string& reason) const {
     leader->step_down(refusal::not_master, reason);
     leader.reset();
   } else {
-    follower->stop();
     shipper.close_all(refusal::not_ready, reason);
+    follower->stop();
+    follower->retire();
   }
+  shared.trouble.clear();
   shared.transit(role_event::copy_while_running);
 }
 

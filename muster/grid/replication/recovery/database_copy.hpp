@@ -41,9 +41,11 @@ class database_copy {
   /// Call it after each input, and at `next_deadline`.
   void proceed(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
+  void cancel() { close(refusal::session_unwanted, fmt::format("'{}' has cancelled its copy", shared_.options.name)); }
   /// The process ends. A write that has begun may still complete.
   void stop() { close(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name)); }
 
+  [[nodiscard]] bool is_saving() const noexcept { return tail_.is_saving(); }
   /// Set once the copy has ended. It has no write in progress then.
   [[nodiscard]] const std::optional<result<void>>& outcome() const noexcept { return outcome_; }
   /// The source, and the replicas that it remembers.

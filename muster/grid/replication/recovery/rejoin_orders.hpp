@@ -20,6 +20,10 @@ class rejoin_orders {
   void handle_answer(const rejoin& answer, instant now);
   /// Call it after each input. Returns true if the master should call on the other replicas.
   [[nodiscard]] bool proceed(instant now);
+  /// The name of a replica that has an open order, if any has.
+  [[nodiscard]] std::optional<std::string> any_name() const {
+    return by_name_.empty() ? std::nullopt : std::optional{by_name_.begin()->first};
+  }
   /// Ends all orders.
   void interrupt();
   [[nodiscard]] instant next_deadline() const noexcept { return by_name_.empty() ? instant_never : next_round_; }

@@ -14,6 +14,22 @@ void follower::start(instant now) {
   search(now);
 }
 
+void follower::retire() {
+  is_retired_ = true;
+  startup_deadline_ = instant_never;
+}
+
+void follower::restart(instant now) {
+  is_retired_ = has_found_master_ = has_seen_master_end_ = wants_snapshot_ = false;
+  failures_ = 0;
+  replicas_without_master_.reset();
+  search_end_.reset();
+  announced_term_ = {};
+  calling_copy_.reset();
+  last_failure_.clear();
+  start(now);
+}
+
 void follower::stop() {
   end_session(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name));
   stage_ = stage::stopped;
@@ -23,6 +39,7 @@ void follower::stand_for_master() {
   end_session(refusal::session_unwanted, fmt::format("replica '{}' takes over", shared_.options.name));
   stage_ = stage::stopped;
   shared_.transit(role_event::leave_master);
+  shared_.trouble.clear();
   startup_deadline_ = instant_never;
   replicas_without_master_.reset();
   failures_ = 0;
@@ -302,7 +319,7 @@ void follower::become_refused(event_kind kind, const std::string& replica, const
 }
 
 void follower::observe(const self_description& other, instant now) {
-  if (!is_serving_master(other)) return;
+  if (is_retired_ || !is_serving_master(other)) return;
   if (!session_) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.

@@ -32,6 +32,10 @@ class follower {
   explicit follower(shared_state& shared) : shared_{shared} {}
 
   void start(instant now);
+  /// The replica takes another role. The follower ignores other replicas until `restart`, which begins afresh.
+  void retire();
+  void restart(instant now);
+  [[nodiscard]] bool is_retired() const noexcept { return is_retired_; }
 
   void handle_description(peer_id from, const description& received, instant now);
   void handle_discovery_complete(std::uint64_t round, instant now);
@@ -161,6 +165,7 @@ class follower {
 
   shared_state& shared_;
   stage stage_{stage::stopped};
+  bool is_retired_{true};
   instant due_{};
   instant startup_deadline_{instant_never};
   bool has_found_master_{false};

@@ -29,6 +29,7 @@ void bootstrap::handle_request(ticket id, bool force, instant now) {
   }
   MUSTER_INVARIANT(stage_ == stage::idle, "a candidate is not a slave");
   follower_->stand_for_master();
+  follower_->retire();
   shared_.transit(role_event::ask);
   caller_ = id;
   is_forced_ = force;
@@ -67,7 +68,6 @@ void bootstrap::proceed(instant now) {
   if (stage_ == stage::creating && shared_.role() == role::slave) {
     finish(fail(errc::conflict, "'{}' has not created a grid: {}", shared_.options.name, starter_.objection()));
   }
-  update_advice(now);
 }
 
 instant bootstrap::next_deadline() const noexcept {
@@ -94,7 +94,7 @@ void bootstrap::judge_answers(instant now) {
   // The new master reports these replicas as missing until they follow it.
   for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   stage_ = stage::creating;
-  starter_.promote(/*asks_others=*/false, now);
+  starter_.promote(/*asks_others=*/false, /*force=*/false, now);
 }
 
 void bootstrap::withdraw(const result<void>& reason, instant now) {

@@ -26,11 +26,15 @@ class bootstrap {
   void handle_description(peer_id from, const description& received, instant now);
   void handle_locator_answer(const std::string& locator, std::uint64_t round, instant now);
   void handle_discovery_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
-  /// Call it after each input. It also maintains `shared_state::bootstrap_advice`.
+  /// Call it after each input.
   void proceed(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
   /// The replica stops.
-  void interrupt() { finish(fail(errc::outcome_unknown, "replica '{}' has stopped", shared_.options.name)); }
+  void interrupt() {
+    finish(fail(errc::outcome_unknown, "replica '{}' has stopped or changed its role meanwhile", shared_.options.name));
+  }
+  void update_advice(instant now);
+  [[nodiscard]] bool is_running() const noexcept { return stage_ != stage::idle; }
 
  private:
   enum class stage : std::uint8_t { idle, asking, creating };
@@ -42,7 +46,6 @@ class bootstrap {
   void judge_answers(instant now);
   void withdraw(const result<void>& reason, instant now);
   void finish(const result<void>& outcome);
-  void update_advice(instant now);
 
   shared_state& shared_;
   starter& starter_;

@@ -13,6 +13,9 @@
 namespace muster::replication {
 
 void starter::start_as(role wanted, instant now) {
+  is_promotion_ = false;
+  force_ = shared_.options.force;
+  term_begun_message_.clear();
   if (wanted == role::slave) return start_as_slave();
   shared_.transit(role_event::ask);
   stage_ = stage::asking;
@@ -21,14 +24,17 @@ void starter::start_as(role wanted, instant now) {
 
 void starter::resume(const std::vector<self_description>& others) {
   shared_.transit(role_event::ask);
-  shared_.options.force = false;
+  force_ = is_promotion_ = false;
+  shared_.trouble.clear();
   term_begun_message_.clear();
   decide_start_as_master(others);
 }
 
-void starter::promote(bool asks_others, instant now) {
+void starter::promote(bool asks_others, bool force, instant now) {
+  if (asks_others) start_as(role::master, now);
   is_promotion_ = true;
-  asks_others ? start_as(role::master, now) : decide_start_as_master(/*others=*/{});
+  force_ = force;
+  if (!asks_others) decide_start_as_master(/*others=*/{});
 }
 
 void starter::take_over(const claim& won) {
@@ -87,6 +93,7 @@ void starter::yield(std::string objection) {
 }
 
 void starter::start_as_slave() {
+  discovery_ = {};
   new_meta_ = shared_.journal.meta();
   term_begun_message_.clear();
   shared_.transit(role_event::become_slave);
@@ -114,7 +121,7 @@ void starter::handle_description(peer_id from, const description& received, inst
 void starter::handle_discovery_complete(std::uint64_t round) noexcept { discovery_.handle_complete(round); }
 
 bool starter::must_await_candidate(const std::vector<self_description>& others) const {
-  if (is_promotion_ || shared_.options.force || shared_.journal.meta().last_role != role::master) return false;
+  if (is_promotion_ || force_ || shared_.journal.meta().last_role != role::master) return false;
   return std::ranges::any_of(others, [this](const self_description& other) {
     return is_starting_master(other) && other.name != shared_.options.name &&
            compare(shared_.history(), other.history).has_same_terms();
@@ -163,7 +170,7 @@ void starter::report_silent_replicas(const std::vector<self_description>& others
 }
 
 result<void> starter::check_rejections(start_kind kind, const std::vector<self_description>& others) const {
-  if (stage_ != stage::asking || kind == start_kind::restart || shared_.options.force || shared_.options.read_only) {
+  if (stage_ != stage::asking || kind == start_kind::restart || force_ || shared_.options.read_only) {
     return {};
   }
   return kind == start_kind::fresh ? shared_.contacts.check_locators()
@@ -173,13 +180,16 @@ result<void> starter::check_rejections(start_kind kind, const std::vector<self_d
 void starter::decide_start_as_master(const std::vector<self_description>& others) {
   new_meta_ = shared_.journal.meta();
   const self_description self = shared_.describe_self();
-  const start_verdict verdict = check_start(self, shared_.journal.meta(), others, shared_.options);
+  options start = shared_.options;
+  start.force = force_;
+  const start_verdict verdict = check_start(self, shared_.journal.meta(), others, start);
   if (verdict.refused) {
     if (may_yield_to(*verdict.conflicting_replica)) {
-      return yield(is_promotion_ ? verdict.cause_for_promotion(shared_.options.force) : verdict.cause());
+      return yield(is_promotion_ ? verdict.cause_for_promotion(force_) : verdict.cause());
     }
     if (may_await_successor(*verdict.conflicting_replica)) {
       shared_.transit(role_event::step_down);
+      discovery_ = {};
       shared_.trouble = *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica);
       shared_.report(event_kind::stepped_down, verdict.conflicting_replica->name, shared_.trouble);
       stage_ = stage::done;
@@ -220,11 +230,11 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
     const bool is_copy = verdict.kind == start_kind::promotion && !new_meta_.last_role && !is_takeover;
     shared_.has_started_restored = is_copy;
     auto origin = is_copy ? term_origin::copy : term_origin::promotion;
-    if (shared_.options.force || verdict.kind == start_kind::fresh) origin = term_origin::decision;
+    if (force_ || verdict.kind == start_kind::fresh) origin = term_origin::decision;
     const term new_term = term::begun_by(origin, *verdict.new_term_number, shared_.random);
     new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
     new_meta_.abandoned = verdict.abandoned;
-    const char* restart_cause = shared_.options.force ? "the start was forced" : "its successor is a slave again";
+    const char* restart_cause = force_ ? "the start was forced" : "its successor is a slave again";
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
                         : verdict.kind == start_kind::restart ? restart_cause
                         : is_promotion_                       ? "this replica was promoted"
@@ -251,7 +261,8 @@ void starter::begin_steps() {
 }
 
 void starter::handle_committed(const result<void>& outcome) {
-  if (!outcome && shared_.role() == role::slave && outcome.error().code != errc::io_error) {
+  if (!outcome && outcome.error().code == errc::io_error) return;  // the replica halts
+  if (!outcome && shared_.role() == role::slave) {
     // The slave can still serve its data. The role is stored later: `follower` writes it, together with the master's
     // term, before it follows a master.
     shared_.report(

@@ -19,7 +19,7 @@ class starter {
   /// A master that has stepped down serves again. `is_role_vacant` must hold for `others`.
   void resume(const std::vector<self_description>& others);
   /// Makes a running slave the master. If it is refused, it starts as a slave again. The store must be idle.
-  void promote(bool asks_others, instant now);
+  void promote(bool asks_others, bool force, instant now);
   /// Likewise, in the term that the arbiter has granted.
   void take_over(const claim& won);
   /// Why the last start as master has ended as a slave.
@@ -66,6 +66,7 @@ class starter {
   discovery discovery_;
   instant candidate_decides_at_{};
   bool is_promotion_{false};  // of a running replica
+  bool force_{false};
   std::string objection_;
   durable_meta new_meta_;
   std::string term_begun_message_;  // logged once the new term is stored; empty if no term begins
