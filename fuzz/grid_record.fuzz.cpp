@@ -1,6 +1,6 @@
 // The record that an arbiter keeps for a grid.
 
-#include "muster/grid/replication/failover/grid_record.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 

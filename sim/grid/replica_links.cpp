@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "muster/grid/replication/protocol/strangers.hpp"
+#include "muster/grid/replication/checks/strangers.hpp"
 
 namespace muster::sim::grid {
 

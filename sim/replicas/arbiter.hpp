@@ -9,7 +9,7 @@
 #include <vector>
 #include "muster/base/arbiter.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/grid/replication/failover/grid_record.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
 #include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
 #include "sim/replicas/scenario.hpp"

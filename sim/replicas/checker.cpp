@@ -7,8 +7,8 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
+#include "muster/grid/replication/checks/copy_checks.hpp"
 #include "muster/grid/replication/journal/diverged_tail.hpp"
-#include "muster/grid/replication/recovery/copy_checks.hpp"
 #include "sim/digest.hpp"
 #include "sim/replicas/model.hpp"
 

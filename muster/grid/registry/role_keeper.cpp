@@ -31,7 +31,7 @@ void role_keeper::listen_to_nodes(instant now) {
   const bool is_master = replica.current_phase() == replication::phase::serving;
   const auto told = is_master ? ports_.publisher.current()->nodes.missing_changes : decltype(heard_from_nodes_){};
   if (std::exchange(heard_from_nodes_, told).is_same_as(told)) return;
-  std::string trouble;
+  std::optional<std::string> trouble;
   for (const auto& node : told) {
     const auto seen = to_history(replica.history().database, node.value->history);
     if (!compare(replica.history(), seen).is_successor()) continue;

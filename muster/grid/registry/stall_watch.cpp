@@ -1,6 +1,6 @@
 #include "muster/grid/registry/stall_watch.hpp"
 
-#include "muster/grid/replication/failover/grid_record.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
 
 namespace muster::registry {
 

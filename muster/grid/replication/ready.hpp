@@ -84,7 +84,7 @@ enum class event_kind : std::uint8_t {
   tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written
   // On both:
   became_slave,     ///< this replica has handed over, or has found that it may not be master
-  data_differs,     ///< see `disputes`
+  data_differs,     ///< see `divergence_reports`
   storage_refused,  ///< a commit failed and changed nothing
   storage_failed,   ///< the process must end
   // With an arbiter:

@@ -54,7 +54,7 @@ struct stored_state {
 /// - This replica replaces its history only in four cases. First, the new history continues the old one. Second, the
 ///   new history lacks only changes that no other replica is known to have stored (see `history::replicated`), and this
 ///   replica has saved them to a file. Third, the operator asked for a copy. Fourth, it has no user's
-///   change, and a replica of its former grid has called it (see `homecoming`).
+///   change, and a replica of its former grid has called it (see resync.hpp).
 class replica {
  public:
   /// `machine` must hold the rows of the store that `stored` was loaded from. `machine` and `random` must outlive the
@@ -68,11 +68,13 @@ class replica {
   /// Proposes a change. Exactly one completion follows for each call. Successful changes complete in the order of their
   /// calls.
   void handle_proposal(ticket id, bytes change, instant now);
-  /// A *barrier* changes nothing, and completes once every earlier change is acknowledged and a `roll_call` has shown
-  /// that this replica is still the master. Wait for one before you answer a client from the published state alone,
-  /// e.g. with "it exists already". Otherwise the answer could depend on a change that only the master has. That change
-  /// is lost if a slave becomes master.
+  /// A *barrier* changes nothing, and completes once every earlier change is acknowledged and a `leadership_check` has
+  /// shown that this replica is still the master. Wait for one before you answer a client from the published state
+  /// alone, e.g. with "it exists already". Otherwise the answer could depend on a change that only the master has. That
+  /// change is lost if a slave becomes master.
   void handle_barrier(ticket id, instant now);
+
+  // An operator's commands. One that conflicts with a running one fails with `conflict`; see states/commands.hpp.
 
   /// Makes `successor` the master, and completes once it serves. A master hands over to that active slave. A slave
   /// without a master promotes only itself, after the checks of a start; for `force`, see `options::force`.
@@ -113,9 +115,9 @@ class replica {
   /// other until now. A master therefore asks once more before it takes changes, and at least one of the two hears the
   /// other.
   void handle_listening(instant now);
-  /// A node has seen a later term than this master's; an empty `trouble` ends that. A node's word deposes no master, so
+  /// A node has seen a later term than this master's; no `evidence` ends that. A node's word deposes no master, so
   /// the master only searches for its successor, and `is_outdated` meanwhile.
-  void handle_later_term(std::string trouble, instant now);
+  void handle_later_term(std::optional<std::string> evidence, instant now);
   void handle_tick(instant now);
   /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
   /// An unanswered proposal fails with `outcome_unknown` if its commit has begun, and otherwise with `unavailable`.
@@ -141,13 +143,13 @@ class replica {
   [[nodiscard]] bool can_acknowledge(instant now) const;
   /// This replica knows that it may lack changes, so it must not tell a client that something does not exist.
   [[nodiscard]] bool is_outdated() const noexcept;
-  /// See `referral`. It is set only while this replica `is_outdated`.
+  /// See `redirect_target`. It is set only while this replica `is_outdated`.
   [[nodiscard]] const std::optional<self_description>& better_replica() const noexcept;
   /// The arbiter's record shows a live master that this replica does not reach.
   [[nodiscard]] bool is_cut_off() const noexcept;
   /// This replica and any arbiter are empty, and it has met no replica with data. Others must be able to learn that.
   [[nodiscard]] bool awaits_founding() const noexcept;
-  /// See `follower::last_contact`.
+  /// See `process_memory::last_contact`.
   [[nodiscard]] instant last_contact() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.
   [[nodiscard]] bool has_queued_proposals() const noexcept;
@@ -165,7 +167,7 @@ class replica {
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
   /// On a master: why it refuses the replicas that keep asking to follow it, by their names.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
-  /// See `disputes::current`.
+  /// See `divergence_reports::current`.
   [[nodiscard]] std::map<std::string, std::string> open_disputes(instant now) const;
   /// This process has started as master on a restored or copied database, or that database has had no change since.
   [[nodiscard]] bool is_just_restored() const;
@@ -173,7 +175,7 @@ class replica {
   [[nodiscard]] bool has_storage_trouble() const noexcept;
   [[nodiscard]] replication::status status() const;
   /// The problem that an operator must solve; empty if there is none. Cheaper than reading `status().trouble`.
-  [[nodiscard]] const std::string& trouble() const noexcept;
+  [[nodiscard]] std::string trouble() const;
 
  private:
   class state;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/grid/lineage/position.hpp"
-#include "muster/grid/replication/failover/grid_record.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
 
 namespace muster::replication {

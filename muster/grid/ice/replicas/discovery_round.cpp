@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/ice/peers/peer_connector.hpp"
-#include "muster/grid/replication/startup/history_checks.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {

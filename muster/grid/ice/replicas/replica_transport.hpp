@@ -36,7 +36,7 @@ struct replica_transport_options {
   /// IceGrid.Registry.RequireReplicaCertCN: the CN of a peer's certificate must be the name that the peer claims.
   bool requires_certificate_name{false};
   std::vector<std::string> master_names{"Master"};  ///< with that: the names that may claim the role
-  bool keeps_role{false};  ///< see `replication::homecoming`; the other replicas are assumed to be alike
+  bool keeps_role{false};  ///< see `replication::options`; the other replicas are assumed to be alike
 };
 
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.

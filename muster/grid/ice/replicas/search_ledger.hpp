@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "muster/grid/ice/peers/peer_address.hpp"
+#include "muster/grid/replication/checks/strangers.hpp"
 #include "muster/grid/replication/protocol/contacts.hpp"
-#include "muster/grid/replication/protocol/strangers.hpp"
 
 namespace muster::ice {
 

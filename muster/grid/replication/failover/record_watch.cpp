@@ -4,24 +4,27 @@
 
 namespace muster::replication {
 
-void record_watch::read(instant now) { begin_call({}, now); }
-
-void record_watch::write(grid_record next, instant now) {
-  ++next.renewal;
-  begin_call({arbiter::record{version_, to_text(next)}}, now);
-}
-
-void record_watch::begin_call(arbiter::request request, instant now) {
+record_watch::call_number record_watch::call(std::optional<grid_record> replacement, instant now) {
   MUSTER_INVARIANT(!is_calling_, "the arbiter gets one call at a time");
   is_calling_ = true;
-  is_writing_ = request.replacement.has_value();
+  is_writing_ = replacement.has_value();
   called_at_ = now;
-  shared_.effects.arbiter_call = std::move(request);
+  call_due_ = now + shared_.options.takeover_timeout / 5;
+  auto& request = shared_.effects.arbiter_call.emplace();
+  if (replacement) {
+    ++replacement->renewal;
+    request.replacement = arbiter::record{version_, to_text(*replacement)};
+  }
+  return ++last_call_;
 }
 
 record_watch::news record_watch::handle_answer(const result<arbiter::record>& answer, instant now) {
   is_calling_ = false;
-  if (!answer) return answer.error().code == errc::conflict ? news::conflict : note_failure(answer.error());
+  if (!answer && answer.error().code == errc::conflict) {
+    call_soon();
+    return news::conflict;
+  }
+  if (!answer) return note_failure(answer.error());
   if (answer->version.empty()) {
     set_record(std::nullopt);
   } else if (auto parsed = parse_grid_record(answer->value)) {
@@ -35,6 +38,7 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
   confirmed_at_ = called_at_;
   if (has_changed) has_failed_to_write_ = false;
   if (!has_failed_to_write_) failing_since_.reset();
+  if (is_writing_) obstacle_.reset();
   return is_writing_ ? news::written : news::read;
 }
 
@@ -53,14 +57,29 @@ void record_watch::set_record(std::optional<grid_record> next) {
                                next->is_paused ? "; takeover is paused" : ""));
   }
   record_ = std::move(next);
+  if (record_) shared_.emptiness.forget_answers();
+  if (check_record(record_, shared_.history())) is_paused_ = record_->is_paused;
 }
 
 bool record_watch::is_unchanged_for(duration time) const noexcept {
   return unchanged_since_ && called_at_ - *unchanged_since_ >= time;
 }
 
-bool record_watch::keeps_failing(instant now) const noexcept {
-  return failing_since_ && now - *failing_since_ >= shared_.options.takeover_timeout / 2;
+void record_watch::update_fault(instant now) {
+  const auto previous = std::exchange(fault_, std::nullopt);
+  if (obstacle_) fault_ = {.is_unreachable = false, .cause = obstacle_->message};
+  if (failing_since_ && now - *failing_since_ >= shared_.options.takeover_timeout / 2) {
+    fault_ = {.is_unreachable = true, .cause = failure_};
+    if (previous && previous->is_unreachable) return;  // an outage gets one line, although its errors may vary
+  }
+  if (!fault_ || fault_ == previous) return;
+  shared_.report(event_kind::takeover_trouble, shared_.options.name, shared_.text_of(*fault_));
+}
+
+void record_watch::observe(const self_description& other) {
+  const auto progress = [](const history& of) { return std::pair{of.terms.current().number, of.acknowledged}; };
+  const history& shown = other.history;
+  if (shown.database == shared_.history().database && progress(shown) >= progress(furthest_)) furthest_ = shown;
 }
 
 }  // namespace muster::replication

@@ -3,56 +3,85 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+
 #include "muster/base/arbiter.hpp"
-#include "muster/base/instant.hpp"
-#include "muster/grid/replication/failover/grid_record.hpp"
-#include "muster/grid/replication/shared_state.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
 
 namespace muster::replication {
 
-/// Calls the arbiter, one call at a time, and keeps what it has last said.
+/// Calls the arbiter, one call at a time, and keeps its last answer. It outlives the replica's states. Each call has a
+/// number, so that a state acts only on the answers to its own calls.
 class record_watch {
  public:
+  using call_number = std::uint64_t;  ///< the first call has 1
+  enum class news : std::uint8_t { read, written, conflict, failed };
+
   explicit record_watch(shared_state& shared) noexcept : shared_{shared} {}
 
-  void read(instant now);
-  /// Succeeds only if the arbiter still has `record()`.
-  void write(grid_record next, instant now);
-
-  enum class news : std::uint8_t { read, written, conflict, failed };
+  /// Reads the record, or replaces it if the arbiter still has `record()`.
+  call_number call(std::optional<grid_record> replacement, instant now);
   news handle_answer(const result<arbiter::record>& answer, instant now);
+  /// The next regular call is due at once.
+  void call_soon() noexcept { call_due_ = {}; }
+  /// Why the record cannot be claimed or renewed. A successful write clears it.
+  void set_obstacle(std::optional<error> obstacle) { obstacle_ = std::move(obstacle); }
+  /// Updates and logs `fault`. Call it when the caller has handled the answer.
+  void update_fault(instant now);
+
+  /// Remembers the most advanced history of this database that another replica has shown.
+  void observe(const self_description& other);
+  void forget_history() { furthest_ = {}; }
+  [[nodiscard]] const history& furthest_history() const noexcept { return furthest_; }
 
   [[nodiscard]] bool is_calling() const noexcept { return is_calling_; }
+  [[nodiscard]] call_number last_call() const noexcept { return last_call_; }
   /// When the last call began.
   [[nodiscard]] instant called_at() const noexcept { return called_at_; }
+  [[nodiscard]] instant call_due() const noexcept { return is_calling_ ? instant_never : call_due_; }
   /// Nothing if the arbiter has none, or has never answered.
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return record_; }
+  [[nodiscard]] bool is_record_missing() const noexcept { return !record_ && confirmed_at_ != instant::min(); }
+  /// Whether failover is paused, by the last record that was usable.
+  [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
   /// No replica has written the record for this long, although the arbiter has answered all that time.
   [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
   /// Whether the record was certainly written after `time`.
   [[nodiscard]] bool has_changed_since(instant time) const noexcept { return changed_after_ >= time; }
-  /// Why the last call has failed.
-  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
+  [[nodiscard]] const std::optional<conditions::arbiter_fault>& fault() const noexcept { return fault_; }
   /// The calls have failed for longer than an election in the arbiter takes.
-  [[nodiscard]] bool keeps_failing(instant now) const noexcept;
+  [[nodiscard]] bool is_unreachable() const noexcept { return fault_ && fault_->is_unreachable; }
+
+  // The errors for an operator whose command needs the arbiter.
+  [[nodiscard]] error last_failure() const {
+    return {errc::unavailable, "the arbiter has not confirmed it: " + failure_};
+  }
+  [[nodiscard]] static error timeout() { return {errc::outcome_unknown, "the arbiter has not confirmed it in time"}; }
 
  private:
-  void begin_call(arbiter::request request, instant now);
   news note_failure(const error& cause);
   void set_record(std::optional<grid_record> next);
 
   shared_state& shared_;
   std::optional<grid_record> record_;
   std::string version_;
+  bool is_paused_{false};
+  history furthest_;
+
+  call_number last_call_{0};
   bool is_calling_{false};
   bool is_writing_{false};
   instant called_at_{};
+  instant call_due_{};
   instant confirmed_at_{instant::min()};  ///< when the last successful call began
   instant changed_after_{instant::min()};
   std::optional<instant> unchanged_since_;
+
   std::optional<instant> failing_since_;
   bool has_failed_to_write_{false};  ///< then a good read proves nothing: the arbiter may be full, or deny the right
   std::string failure_;
+  std::optional<error> obstacle_;
+  std::optional<conditions::arbiter_fault> fault_;
 };
 
 }  // namespace muster::replication

@@ -34,8 +34,8 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
       return objection{refusal::not_master, fmt::format("replica '{}' is a slave, not a master", self.name)};
     }
     if (shared_.phase() == phase::stepped_down) {
-      return objection{refusal::stepped_down,
-                       fmt::format("master '{}' accepts no more changes: {}", self.name, shared_.trouble)};
+      return objection{refusal::stepped_down, fmt::format("master '{}' accepts no more changes: {}", self.name,
+                                                          shared_.text_of(*shared_.state_condition()))};
     }
     if (!shared_.is_master_now()) {
       return objection{refusal::not_ready, fmt::format("master '{}' is starting", self.name)};

@@ -5,19 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/lineage/comparison.hpp"
-#include "muster/grid/replication/startup/history_checks.hpp"
-
 namespace muster::replication {
 
 void leader::start(instant now) {
-  search_due_ = now;  // a search announces this master, so slaves need not wait for their own next search
-  if (shared_.phase() == phase::stepped_down) {
-    way_back_ = way_back::by_vacancy;
-    return;
-  }
-  shared_.transit(shared_.options.read_only ? role_event::serve_read_only : role_event::serve);
-  shared_.trouble.clear();
   batch_changes_max_ = shared_.options.batch_changes_max;
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
@@ -56,31 +46,14 @@ void leader::handle_barrier(ticket id, instant now) {
 
 void leader::verify_still_master(instant now) {
   if (shared_.phase() != phase::serving) return;
-  search_for_masters(now);
+  search_.begin(now);
   is_verifying_ = true;
 }
 
 void leader::begin_term_check(instant now) {
-  search_for_masters(now);
-  term_check_ = roll_.request();
-  roll_.proceed(now);
-}
-
-void leader::search_soon(instant now) {
-  constexpr duration search_interval_min = std::chrono::seconds{1};
-  search_due_ = std::min(search_due_, std::max(now, last_search_time_ + search_interval_min));
-}
-
-void leader::search_for_masters(instant now) {
-  const auto& options = shared_.options;
-  // A master that has lost all its slaves may be the one that is cut off. When the network returns, each further change
-  // that it takes would have to be set aside.
-  const bool is_left_alone = slaves_.active_count() == 0 && !shared_.journal.meta().known_replicas.empty();
-  const bool is_urgent = !options.has_arbiter && (is_left_alone || !shared_.later_term.empty());
-  last_search_time_ = now;
-  search_due_ = now + shared_.jittered(options.announce_interval);
-  if (is_urgent) search_due_ = std::min(search_due_, now + options.discovery_timeout + options.retry_delay_min);
-  search_.begin(shared_, now, shared_.options.discovery_timeout);
+  search_.begin(now);
+  term_check_ = leadership_.request();
+  leadership_.advance(now);
 }
 
 instant leader::batch_due() const {
@@ -89,7 +62,7 @@ instant leader::batch_due() const {
   // its answers. That would double the commits on every replica. So new proposals wait until the slaves have
   // acknowledged the previous batch. Then they wait a little longer, so that the callers who were just answered can add
   // their next proposals to the same batch.
-  if (!slaves_.answers_wait_for_slaves() || proposals_.queued_count() >= batch_changes_max_) return instant::min();
+  if (!answers_wait_for_slaves() || proposals_.queued_count() >= batch_changes_max_) return instant::min();
   if (proposals_.committed_count() > 0) {
     // New proposals wait for at most `batch_wait_max`, even if a slave does not answer. `log_shipper` has its own time
     // limits for dropping such a slave.
@@ -100,26 +73,26 @@ instant leader::batch_due() const {
 
 void leader::begin_batch(instant now) {
   if (shared_.phase() != phase::serving || is_verifying_ || now < batch_due()) return;
-  while (proposals_.has_queued() && shared_.current_step_owner == step_owner::none) {
+  while (proposals_.has_queued() && shared_.is_store_idle()) {
     auto batch = proposals_.stage_batch(batch_changes_max_, shared_.options.message_bytes_max);
     if (batch.entries.empty()) {
       advance(now);
       continue;
     }
-    roll_.proceed(now);
+    leadership_.advance(now);
     batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
     // A master that restarts as a slave uses `previous_terms` to remove an unused term from its history. This batch
     // uses the term, so the term must stay.
     after.previous_terms.reset();
-    if (!slaves_.answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
+    if (!answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
       // Callers are answered as soon as the commit is durable, so the commit itself must mark its changes acknowledged.
       after.history.acknowledged = after.history.last;
     }
-    shared_.begin_step(step_owner::leader,
-                       shared_.journal.begin_changes(std::move(batch.entries), std::move(batch.rows), std::move(after),
-                                                     slaves_.log_needed_after()));
+    shared_.begin_write(write_purpose::data,
+                        shared_.journal.begin_changes(std::move(batch.entries), std::move(batch.rows), std::move(after),
+                                                      slaves_.log_needed_after()));
   }
 }
 
@@ -137,12 +110,12 @@ void leader::handle_committed(const result<void>& outcome, instant now) {
     return;
   }
   shared_.machine.publish();
-  shared_.storage_trouble.clear();
+  shared_.storage_refusal.reset();
   storage_failure_reported_ = false;
   batch_changes_max_ = std::min(batch_changes_max_ * 2, shared_.options.batch_changes_max);
   proposals_.batch_succeeded();
   if (shared_.phase() != phase::serving) {
-    const error unknown_outcome{errc::outcome_unknown, shared_.trouble};
+    const error unknown_outcome{errc::outcome_unknown, shared_.text_of(*shared_.state_condition())};
     proposals_.fail_all(unknown_outcome, unknown_outcome);
     return;
   }
@@ -155,9 +128,9 @@ void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
   const std::size_t active_slaves = slaves_.active_count();
   if (active_slaves < std::exchange(last_active_slave_count_, active_slaves)) {
-    search_soon(now);  // a slave has left, and may follow another master now
+    search_.hurry(now);  // a slave has left, and may follow another master now
   }
-  roll_.proceed(now);
+  leadership_.advance(now);
   if (is_verifying_) return;
   const serial held_by_all_slaves = slaves_.matched_by_all();
   if (shared_.phase() == phase::read_only) {
@@ -166,9 +139,11 @@ void leader::advance(instant now) {
     proposals_.release(shared_.history().last);
     return;
   }
-  if (!shared_.doubt.empty()) return proposals_.fail_waiting(serial{}, shared_.history().last, shared_.doubt);
+  if (const auto& unconfirmed = in_sync_.unconfirmed()) {
+    return proposals_.fail_waiting(serial{}, shared_.history().last, shared_.text_of(*unconfirmed));
+  }
   if (active_slaves >= shared_.options.active_slaves_min) {
-    if (slaves_.lacks_awaited_slave()) return;  // it may take over until the arbiter has unlisted it
+    if (in_sync_.lacks_slave()) return;  // it may take over until the arbiter has unlisted it
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
     // A change is *replicated* once another replica holds it. Without slaves, it is acknowledged but not replicated.
     if (active_slaves > 0) shared_.journal.advance_replicated(held_by_all_slaves, now);
@@ -191,107 +166,26 @@ void leader::answer_callers(instant now) {
   }
 }
 
-void leader::observe(const self_description& other, instant now) {
-  if (!shared_.is_master_now() && !is_settled_) return;
-  const self_description self = shared_.describe_self();
-  const auto reason = reason_to_step_down(self, other);
-  if (reason && shared_.phase() != phase::read_only) return defer_to(other, *reason, now);
-  if (other.role != role::master || other.phase != phase::serving || !other.history.has_database()) return;
-  if (other.history.database != self.history.database) {
-    report_other_master(
-        other.name,
-        fmt::format("'{}' is a master with the same locator, but of database {}; this master has database {}. Correct "
-                    "Ice.Default.Locator or IceGrid.InstanceName of one of them",
-                    other.name, other.history.database, self.history.database));
-  } else if (shared_.phase() == phase::read_only) {
-    report_other_master(other.name,
-                        fmt::format("'{}' is the master of this database, in term {} with {} changes; '{}' was started "
-                                    "with --readonly, so it shows its {} changes and receives no others",
-                                    other.name, other.history.terms.current(), other.history.last, shared_.options.name,
-                                    self.history.last));
-  }
-}
-
-void leader::report_other_master(const std::string& name, std::string text) {
-  if (std::exchange(reported_master_, name) != name) {
-    shared_.report(event_kind::other_master_seen, name, std::move(text));
-  }
-}
-
-void leader::defer_to(const self_description& other, const std::string& reason, instant now) {
-  if (has_given_way()) return;
-  const bool was_serving = shared_.phase() == phase::serving;
-  // Otherwise the next search or start may find no other replica.
-  if (other.name != shared_.options.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
-  if (shared_.options.has_arbiter || may_become_slave(shared_.describe_self(), other, shared_.configured_role())) {
-    return give_way(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()));
-  }
-  const bool is_successor = compare(shared_.history(), other.history).is_successor();
-  // The operator may have chosen another master meanwhile, and then the former advice is wrong.
-  if (was_serving || (is_successor && is_serving_master(other))) {
-    shared_.trouble = reason + shared_.location_suffix(other);
-  }
-  if (!was_serving) return;
-  if (is_successor) way_back_ = way_back::by_vacancy;
-  shared_.report(event_kind::stepped_down, other.name, shared_.trouble);
-  step_down(refusal::stepped_down, shared_.trouble);
-}
-
-void leader::settle(instant now) {
-  if (std::exchange(is_settled_, true)) return;
-  reported_master_.clear();
-  search_for_masters(now);
-}
-
-void leader::give_way(const std::string& evidence) {
-  way_back_ = way_back::as_slave;
-  is_settled_ = false;
-  shared_.trouble = fmt::format("'{}' is not the master any more: {}", shared_.options.name, evidence);
-  shared_.report(event_kind::became_slave, shared_.options.name, shared_.trouble);
-  step_down(refusal::not_master, shared_.trouble);
-}
-
-void leader::note_vacancy() {
-  search_.cancel();
-  const auto others = search_.descriptions();
-  const bool is_vacant = is_role_vacant(shared_.describe_self(), shared_.journal.meta(), others, shared_.options);
-  if (way_back_ == way_back::by_vacancy && is_vacant) vacancy_ = others;
-}
-
-void leader::step_down(refusal reason, const std::string& text) {
-  shared_.transit(role_event::step_down);
-  stop(reason, {errc::not_master, text});
-}
-
 void leader::stop(refusal reason, const error& uncommitted) {
   const error unknown_outcome{
       errc::outcome_unknown,
       fmt::format("the change is stored here, but it is not known whether it will stay: {}", uncommitted.message)};
-  slaves_.close_all(reason, uncommitted.message);
+  slaves_.end_term(reason, uncommitted.message);
   proposals_.fail_all(uncommitted, unknown_outcome);
-  shared_.set_replicas(/*master_first=*/false, {{shared_.options.name, shared_.options.endpoints}});
 }
 
 void leader::handle_tick(instant now) {
-  if (is_settled_) {
-    if (search_.is_over(now)) note_vacancy();
-    // It goes on announcing itself, so that the others keep reporting it.
-    if (now >= search_due_) search_for_masters(now);
-  }
-  if (!shared_.is_master_now()) return;
-  if (is_verifying_ && search_.is_over(now)) {
+  if (is_verifying_ && search_.round().is_over(now)) {
     is_verifying_ = false;
     advance(now);
   }
-  if (now >= search_due_ && !is_verifying_) search_for_masters(now);
+  if (now >= search_.due() && !is_verifying_) search_.begin(now);
 }
 
 instant leader::next_deadline() const {
-  if (is_settled_) return std::min(search_due_, search_.deadline());
-  if (!shared_.is_master_now()) return instant_never;
-  if (is_verifying_) return search_.deadline();
-  const bool is_batch_waiting = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;
-  return is_batch_waiting ? std::min(search_due_, batch_due()) : search_due_;
+  if (is_verifying_) return search_.round().deadline();
+  const bool is_batch_waiting = proposals_.has_queued() && shared_.is_store_idle();
+  return is_batch_waiting ? std::min(search_.due(), batch_due()) : search_.due();
 }
 
 }  // namespace muster::replication

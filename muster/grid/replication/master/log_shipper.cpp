@@ -264,7 +264,7 @@ void log_shipper::refresh_replica_set(instant now) {
     if (slave.stage == session_stage::active) serving.push_back(slave.info);
   }
   std::ranges::sort(serving, {}, &replica_info::name);
-  serving.insert(serving.begin(), {shared_.options.name, shared_.options.endpoints});
+  serving.insert(serving.begin(), {shared_.options.name, shared_.endpoints});
   shared_.set_replicas(/*master_first=*/true, std::move(serving));
   for (auto& [id, slave] : sessions_) {
     // A slave with a message in flight gets the new list of replicas with the next message.
@@ -324,6 +324,11 @@ void log_shipper::appoint(std::string_view successor, const std::string& text) {
   });
 }
 
+void log_shipper::end_term(refusal reason, const std::string& text) {
+  close_all(reason, text);
+  shared_.set_replicas(/*master_first=*/false, {{shared_.options.name, shared_.endpoints}});
+}
+
 void log_shipper::close_all(refusal reason, const std::string& text) {
   for (auto& [id, slave] : sessions_) {
     shared_.send(slave.peer, closed{.session = id, .reason = reason, .message = text}, slave.version);
@@ -341,8 +346,7 @@ serial log_shipper::matched_by_all() const {
 }
 
 bool log_shipper::answers_wait_for_slaves() const {
-  return !shared_.awaited_slaves.empty() ||
-         std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.must_acknowledge(); });
+  return std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.must_acknowledge(); });
 }
 
 std::size_t log_shipper::active_count() const {
@@ -370,10 +374,6 @@ bool log_shipper::is_active(const listed_replica& replica) const {
     const slave_session& slave = entry.second;
     return slave.stage == session_stage::active && slave.disk == replica.disk && slave.info.name == replica.name;
   });
-}
-
-bool log_shipper::lacks_awaited_slave() const {
-  return !std::ranges::all_of(shared_.awaited_slaves, [this](const listed_replica& slave) { return is_active(slave); });
 }
 
 std::vector<listed_replica> log_shipper::listable_slaves(serial needed) const {

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "muster/base/instant.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
 #include "muster/grid/replication/master/slave_session.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
-#include "muster/grid/replication/shared_state.hpp"
-#include "muster/grid/replication/startup/history_checks.hpp"
 #include "muster/grid/replication/status.hpp"
 
 namespace muster::replication {
@@ -49,6 +49,8 @@ class log_shipper {
   /// Ends the session of this slave, if it still has one, and makes it the master.
   void appoint(std::string_view successor, const std::string& text);
   void close_all(refusal reason, const std::string& text);
+  /// Also takes the slaves out of the `replica_set`.
+  void end_term(refusal reason, const std::string& text);
 
   /// Before the master answers the caller of a change, it waits for the slaves that are *active* (caught up) or
   /// *joining* (almost caught up). Returns the last change that all these slaves hold. Without such slaves, returns
@@ -61,8 +63,6 @@ class log_shipper {
   [[nodiscard]] std::vector<slave_status> slaves() const;
   [[nodiscard]] bool is_active(peer_id peer) const;
   [[nodiscard]] bool is_active(const listed_replica& replica) const;
-  /// Whether one of `shared_state::awaited_slaves` is not active.
-  [[nodiscard]] bool lacks_awaited_slave() const;
   /// The active slaves that have an arbiter, and all changes up to `needed`.
   [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
   /// Whether the last attempt of the slave with this name was refused.

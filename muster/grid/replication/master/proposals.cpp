@@ -32,7 +32,7 @@ void proposals::add(ticket id, bytes change) {
 void proposals::add_barrier(ticket id) {
   if (has_queued() || !staged_.empty()) return queued_.push_back({.id = id, .change = {}, .is_barrier = true});
   const serial last = shared_.history().last;
-  waiting_.push_back({.id = id, .after = last, .outcome = last, .roll = roll_.request()});
+  waiting_.push_back({.id = id, .after = last, .outcome = last, .leadership = leadership_.request()});
 }
 
 proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t bytes_max) {
@@ -49,7 +49,8 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
     const auto staged =
         call.is_barrier ? result<void>{} : shared_.machine.stage_proposal(next(last), call.change, out.rows);
     if (out.rows.size() == rows_before) {  // a change without effect gets no serial
-      staged_.push_back({call.id, /*after=*/last, staged.map([&] { return last; }), change_bytes, roll_.request()});
+      staged_.push_back(
+          {call.id, /*after=*/last, staged.map([&] { return last; }), change_bytes, leadership_.request()});
       continue;
     }
     last = next(last);
@@ -88,7 +89,7 @@ void proposals::finish(answer& call, result<serial> outcome) {
 
 std::size_t proposals::release(serial upto) {
   std::size_t answered_count = 0;
-  for (; !waiting_.empty() && waiting_.front().after <= upto && waiting_.front().roll <= roll_.answered();
+  for (; !waiting_.empty() && waiting_.front().after <= upto && waiting_.front().leadership <= leadership_.answered();
        ++answered_count) {
     finish(waiting_.front(), std::move(waiting_.front().outcome));
     waiting_.pop_front();
@@ -99,15 +100,16 @@ std::size_t proposals::release(serial upto) {
 void proposals::fail_waiting(serial first, serial last, const std::string& reason) {
   for (; !waiting_.empty() && first <= waiting_.front().after && waiting_.front().after <= last; waiting_.pop_front()) {
     answer& call = waiting_.front();
-    finish(call, call.roll == 0 ? fail(errc::outcome_unknown, "the change is stored here, but {}", reason)
-                                : fail(errc::unavailable, "the answer would rest on unconfirmed data: {}", reason));
+    finish(call, call.leadership == 0
+                     ? fail(errc::outcome_unknown, "the change is stored here, but {}", reason)
+                     : fail(errc::unavailable, "the answer would rest on unconfirmed data: {}", reason));
   }
 }
 
 void proposals::fail_all(const error& unwritten_error, const error& written_error) {
   for (auto& call : std::exchange(queued_, {})) shared_.complete(call.id, fail(unwritten_error));
   const auto fail_call = [&](const answer& call) {
-    shared_.complete(call.id, fail(call.roll == 0 ? written_error : unwritten_error));
+    shared_.complete(call.id, fail(call.leadership == 0 ? written_error : unwritten_error));
   };
   std::ranges::for_each(std::exchange(staged_, {}), fail_call);
   std::ranges::for_each(std::exchange(waiting_, {}), fail_call);

@@ -8,10 +8,10 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/lineage/position.hpp"
-#include "muster/grid/replication/master/roll_call.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
+#include "muster/grid/replication/master/leadership_check.hpp"
 #include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/ready.hpp"
-#include "muster/grid/replication/shared_state.hpp"
 
 namespace muster::replication {
 
@@ -20,10 +20,11 @@ namespace muster::replication {
 /// its caller, which happens exactly once.
 ///
 /// A barrier, a refused change and a change without effect write nothing, but their answers rest on this replica's
-/// copy. So they wait until all earlier changes are acknowledged, and for a `roll_call`. If that fails, so do they.
+/// copy. So they wait until all earlier changes are acknowledged, and for a `leadership_check`. If that fails, so do
+/// they.
 class proposals {
  public:
-  proposals(shared_state& shared, roll_call& roll) noexcept : shared_{shared}, roll_{roll} {}
+  proposals(shared_state& shared, leadership_check& leadership) noexcept : shared_{shared}, leadership_{leadership} {}
 
   /// Queues a proposal. If a size limit is exceeded, completes it with `limit_exceeded` instead.
   void add(ticket id, bytes change);
@@ -47,7 +48,8 @@ class proposals {
   void batch_succeeded();
   void batch_failed(const error& cause);
 
-  /// Answers the calls that wait for change `upto` or an earlier one, and for no roll call. Returns their number.
+  /// Answers the calls that wait for change `upto` or an earlier one, and for no leadership check. Returns their
+  /// number.
   std::size_t release(serial upto);
   /// Fails the oldest calls, as long as they wait for a change from `first` to `last`.
   void fail_waiting(serial first, serial last, const std::string& reason);
@@ -67,13 +69,13 @@ class proposals {
     serial after;  // the answer waits until this change is acknowledged
     result<serial> outcome;
     std::size_t change_bytes{0};
-    roll_call::number roll{0};  // the answer waits for this one too; 0 if the call writes a change
+    leadership_check::number leadership{0};  // the answer waits for this one too; 0 if the call writes a change
   };
 
   void finish(answer& call, result<serial> outcome);
 
   shared_state& shared_;
-  roll_call& roll_;
+  leadership_check& leadership_;
   std::deque<proposal> queued_;
   std::vector<answer> staged_;  // in the batch that is being committed
   std::deque<answer> waiting_;  // sorted by `after`

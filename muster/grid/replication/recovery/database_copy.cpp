@@ -6,8 +6,8 @@
 
 #include <fmt/ranges.h>
 
-#include "muster/grid/replication/recovery/copy_checks.hpp"
-#include "muster/grid/replication/startup/history_checks.hpp"
+#include "muster/grid/replication/checks/copy_checks.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
 
 namespace muster::replication {
 
@@ -31,8 +31,8 @@ instant database_copy::next_deadline() const noexcept {
   return std::min(deadline_, stage_ == stage::receiving ? acknowledgement_due_ : search_.deadline());
 }
 
-void database_copy::proceed(instant now) {
-  if (stage_ == stage::receiving && shared_.current_step_owner == step_owner::none) store_next_chunk();
+void database_copy::advance(instant now) {
+  if (stage_ == stage::receiving && shared_.is_store_idle()) store_next_chunk();
   if (now < next_deadline()) return;
   switch (stage_) {
     case stage::backing_off: return search(now);
@@ -123,7 +123,6 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
   replicas_ = received.replicas.replicas;
   replicas_.push_back({source.name, source.endpoints});
   receiver_.emplace(shared_, source);
-  shared_.trouble.clear();
   const auto found = compare(shared_.history(), source.history);
   const bool has_tail = found.has_same_database() && shared_.history().last > found.fork;
   // An operator who copies a restored or forced database has decided against the tail.
@@ -164,7 +163,7 @@ void database_copy::store_next_chunk() {
     return give_up(refusal::cannot_apply, step.error().message);
   }
   enter(chunk->is_last ? stage::installing : stage::storing);
-  shared_.begin_step(step_owner::copy, *std::move(step));
+  shared_.begin_write(write_purpose::data, *std::move(step));
 }
 
 durable_meta database_copy::meta_after(const history& copied) const {
@@ -187,7 +186,7 @@ void database_copy::handle_committed(const result<void>& stored, instant now) {
   receiver_->install();
   if (session_) acknowledge(now);
   session_.reset();
-  shared_.storage_trouble.clear();
+  shared_.storage_refusal.reset();
   enter(stage::ended);
   outcome_ = result<void>{};
 }
@@ -220,6 +219,10 @@ void database_copy::retry_or_give_up(const std::string& text, instant now) {
   if (attempt_ == attempts_max) return give_up(refusal::session_unwanted, text);
   const auto delay = shared_.options.retry_delay_min * static_cast<duration::rep>(attempt_++);
   enter(stage::backing_off, now + shared_.jittered(delay));
+}
+
+void database_copy::cancel() {
+  if (!outcome_) give_up(refusal::session_unwanted, fmt::format("'{}' has cancelled its copy", shared_.options.name));
 }
 
 void database_copy::give_up(refusal reason, const std::string& text) {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid/replication/protocol/discovery.hpp"
+#include "muster/grid/replication/common/discovery.hpp"
 #include "muster/grid/replication/slave/snapshot_receiver.hpp"
 #include "muster/grid/replication/slave/tail_saver.hpp"
 
@@ -39,13 +39,13 @@ class database_copy {
   void handle_tail_saved(const result<std::string>& file, instant now);
   void handle_committed(const result<void>& stored, instant now);
   /// Call it after each input, and at `next_deadline`.
-  void proceed(instant now);
+  void advance(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
-  void cancel() { close(refusal::session_unwanted, fmt::format("'{}' has cancelled its copy", shared_.options.name)); }
+  /// Gives up, unless the copy has ended. No write may be pending.
+  void cancel();
   /// The process ends. A write that has begun may still complete.
   void stop() { close(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name)); }
 
-  [[nodiscard]] bool is_saving() const noexcept { return tail_.is_saving(); }
   /// Set once the copy has ended. It has no write in progress then.
   [[nodiscard]] const std::optional<result<void>>& outcome() const noexcept { return outcome_; }
   /// The source, and the replicas that it remembers.

@@ -32,7 +32,7 @@ struct a_database_copy : ::testing::Test {
   void begin(const durable_meta& meta = {}, std::vector<log_entry> log = {}) {
     shared.emplace(cluster::defaults("own", role::master), meta,
                    change_log::from_entries(std::move(log), meta.history.last).value(), machine, random);
-    shared->transit(role_event::copy_at_start);
+    shared->show_state_of(state);
     copy.emplace(*shared, discovery::answer{source, session.from}, now);
     copy->handle_opened(source, session, now);
   }
@@ -46,15 +46,14 @@ struct a_database_copy : ::testing::Test {
 
   void receive_chunks() {
     for (const auto& chunk : chunks) copy->handle_snapshot_chunk(source, chunk, now);
-    copy->proceed(now);
+    copy->advance(now);
   }
 
   void end_commit(const result<void>& outcome = {}) {
     ASSERT_TRUE(std::exchange(shared->effects.persist, std::nullopt));
-    shared->current_step_owner = step_owner::none;
-    outcome ? shared->journal.succeed() : shared->journal.fail(now);
+    shared->end_write(outcome, now);
     copy->handle_committed(outcome, now);
-    copy->proceed(now);
+    copy->advance(now);
   }
 
   /// Leaves the last commit, which swaps the databases, in progress.
@@ -76,6 +75,10 @@ struct a_database_copy : ::testing::Test {
     EXPECT_FALSE(shared->effects.persist);
   }
 
+  struct : state_view {
+    [[nodiscard]] replication::role role() const override { return role::master; }
+    [[nodiscard]] replication::phase phase() const override { return phase::copying; }
+  } state;
   const peer_id source{7};
   const instant now{1s};
   opened session;
@@ -157,16 +160,16 @@ TEST_F(a_database_copy, refuses_a_snapshot_of_another_database_than_the_sessions
 TEST_F(a_database_copy, repeats_its_acknowledgement_and_then_gives_up_on_a_silent_source) {
   begin();
   shared->effects = {};
-  copy->proceed(copy->next_deadline());
+  copy->advance(copy->next_deadline());
   EXPECT_TRUE(std::holds_alternative<snapshot_received>(shared->effects.messages.at(0).content));
-  copy->proceed(now + shared->options.catch_up_timeout);
+  copy->advance(now + shared->options.catch_up_timeout);
   expect_failure("it is silent");
 }
 
 TEST_F(a_database_copy, searches_three_times_for_a_source_that_it_knows_only_by_name) {
   begin();
   copy.emplace(*shared, "absent", now);
-  while (!copy->outcome()) copy->proceed(copy->next_deadline());
+  while (!copy->outcome()) copy->advance(copy->next_deadline());
   EXPECT_EQ(shared->last_discovery_round, 3U);
   expect_failure("no replica named 'absent' answers");
 }
@@ -174,9 +177,9 @@ TEST_F(a_database_copy, searches_three_times_for_a_source_that_it_knows_only_by_
 TEST_F(a_database_copy, gives_up_on_a_source_that_does_not_answer_its_request) {
   begin();
   copy.emplace(*shared, discovery::answer{source, session.from}, now);
-  copy->proceed(now + shared->options.open_timeout - 1ms);
+  copy->advance(now + shared->options.open_timeout - 1ms);
   EXPECT_FALSE(copy->outcome());
-  copy->proceed(now + shared->options.open_timeout);
+  copy->advance(now + shared->options.open_timeout);
   expect_failure("it does not answer");
 }
 
@@ -185,12 +188,12 @@ TEST_F(a_database_copy, asks_again_only_if_the_source_refuses_because_it_is_not_
   copy.emplace(*shared, "source", now);
   const auto find_source = [this] {
     copy->handle_description(source, {shared->last_discovery_round, session.from}, now);
-    copy->proceed(copy->next_deadline());
+    copy->advance(copy->next_deadline());
     return std::get<open>(shared->effects.messages.back().content).attempt;
   };
   const auto first = find_source();
   copy->handle_refused(source, {first, refusal::not_ready, "starting", session.from}, now);
-  copy->proceed(copy->next_deadline());
+  copy->advance(copy->next_deadline());
   const auto second = find_source();
   copy->handle_refused(source, {first, refusal::no_common_version, "stale", session.from}, now);
   copy->handle_refused(peer_id{8}, {second, refusal::no_common_version, "unasked", session.from}, now);
@@ -312,6 +315,32 @@ TEST_F(a_rejoin_command, is_refused_while_another_runs_which_still_succeeds) {
   expect_failure("M", command("M", "A"), errc::conflict, "rejoining already");
   end_saving("folder");
   EXPECT_EQ(grid.at("M").answers.at(first), serial{1});
+}
+
+TEST_F(a_rejoin_command, is_named_when_it_blocks_a_promotion_or_a_switchover) {
+  command("M", "A");
+  expect_failure("A", grid.promote("A", "A"), errc::conflict, "busy with a rejoin");
+  expect_failure("M", grid.promote("M", "A"), errc::conflict, "busy with a rejoin of 'A'");
+}
+
+TEST_F(a_rejoin_command, that_is_pending_does_not_depose_a_master_that_was_just_promoted) {
+  grid.at("A").replica->handle_rejoin(ticket{2000}, "A", grid.now());
+  grid.barrier("A");
+  grid.run(500ms);
+  grid.promote("M", "A");
+  grid.run(40s);
+  expect_failure("A", 2000, errc::conflict, "is cancelled");
+  EXPECT_TRUE(grid.is("A", phase::serving));
+}
+
+TEST_F(a_rejoin_command, is_cancelled_by_a_forced_promotion_even_during_its_copy) {
+  const auto call = command("A", "A");
+  grid.crash("M");
+  grid.at("A").replica->handle_promotion(ticket{2000}, "A", /*force=*/true, grid.now());
+  end_saving("folder");
+  expect_failure("A", call, errc::conflict, "is cancelled");
+  EXPECT_EQ(grid.at("A").answers.at(2000), serial{1});
+  EXPECT_TRUE(grid.is("A", phase::serving));
 }
 
 TEST_F(a_rejoin_command, has_an_unknown_outcome_if_the_master_stops_and_is_refused_afterwards) {

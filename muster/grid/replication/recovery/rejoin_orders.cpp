@@ -15,16 +15,12 @@ constexpr duration order_progress_timeout = std::chrono::seconds{60};
 
 }  // namespace
 
-void rejoin_orders::handle_request(ticket id, const std::string& name, instant now) {
-  if (shared_.phase() != phase::serving) {
-    return shared_.complete(id,
-                            fail(errc::not_master, "'{}' follows no master; run the command at the master, or at '{}'",
-                                 shared_.options.name, name));
-  }
+result<void> rejoin_orders::begin(ticket id, const std::string& name, instant now) {
   if (!by_name_.try_emplace(name, order{id, uuid::random(shared_.random), now + order_timeout}).second) {
-    return shared_.complete(id, fail(errc::conflict, "replica '{}' is rejoining already", name));
+    return fail(errc::conflict, "replica '{}' is rejoining already", name);
   }
   next_round_ = now;
+  return {};
 }
 
 void rejoin_orders::observe(peer_id from, const self_description& other) {
@@ -50,8 +46,7 @@ void rejoin_orders::handle_answer(const rejoin& answer, instant now) {
   if (answer.reached == rejoin::step::failed) finish(found, fail(errc::conflict, "{}", answer.text));
 }
 
-bool rejoin_orders::proceed(instant now) {
-  if (shared_.phase() != phase::serving) interrupt();
+bool rejoin_orders::advance(instant now) {
   if (now < next_deadline()) return false;
   next_round_ = now + order_interval;
   for (auto next = by_name_.begin(); next != by_name_.end();) {
@@ -78,7 +73,7 @@ void rejoin_orders::send(const order& open_order) const {
 }
 
 void rejoin_orders::finish(order_map::iterator done, const result<void>& outcome) {
-  shared_.complete(done->second.caller, outcome.map([this] { return shared_.history().last; }));
+  shared_.complete_command(done->second.caller, outcome);
   by_name_.erase(done);
 }
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "muster/grid/replication/shared_state.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
 
 namespace muster::replication {
 
@@ -14,12 +14,12 @@ class rejoin_orders {
  public:
   explicit rejoin_orders(shared_state& shared) noexcept : shared_{shared} {}
 
-  void handle_request(ticket id, const std::string& name, instant now);
+  [[nodiscard]] result<void> begin(ticket id, const std::string& name, instant now);
   /// Called with what each other replica says about itself.
   void observe(peer_id from, const self_description& other);
   void handle_answer(const rejoin& answer, instant now);
   /// Call it after each input. Returns true if the master should call on the other replicas.
-  [[nodiscard]] bool proceed(instant now);
+  [[nodiscard]] bool advance(instant now);
   /// The name of a replica that has an open order, if any has.
   [[nodiscard]] std::optional<std::string> any_name() const {
     return by_name_.empty() ? std::nullopt : std::optional{by_name_.begin()->first};

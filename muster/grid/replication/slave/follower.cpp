@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/replication/recovery/copy_checks.hpp"
+#include "muster/grid/replication/checks/copy_checks.hpp"
 
 namespace muster::replication {
 
@@ -14,20 +14,10 @@ void follower::start(instant now) {
   search(now);
 }
 
-void follower::retire() {
-  is_retired_ = true;
-  startup_deadline_ = instant_never;
-}
-
-void follower::restart(instant now) {
-  is_retired_ = has_found_master_ = has_seen_master_end_ = wants_snapshot_ = false;
-  failures_ = 0;
-  replicas_without_master_.reset();
-  search_end_.reset();
-  announced_term_ = {};
-  calling_copy_.reset();
-  last_failure_.clear();
-  start(now);
+phase follower::current_phase() const noexcept {
+  if (obstacle_ && std::holds_alternative<conditions::cannot_follow>(*obstacle_)) return phase::refused;
+  if (session_) return session_->is_active ? phase::active : phase::catching_up;
+  return stage_ == stage::opening ? phase::opening : phase::searching;
 }
 
 void follower::stop() {
@@ -38,8 +28,7 @@ void follower::stop() {
 void follower::stand_for_master() {
   end_session(refusal::session_unwanted, fmt::format("replica '{}' takes over", shared_.options.name));
   stage_ = stage::stopped;
-  shared_.transit(role_event::leave_master);
-  shared_.trouble.clear();
+  obstacle_.reset();
   startup_deadline_ = instant_never;
   replicas_without_master_.reset();
   failures_ = 0;
@@ -50,12 +39,10 @@ void follower::back_off(instant now) {
   const unsigned doublings = std::min(failures_++, 16U);
   due_ = now + shared_.jittered(
                    std::min(shared_.options.retry_delay_min * (1U << doublings), shared_.options.retry_delay_max));
-  shared_.transit(role_event::search);
 }
 
 void follower::search(instant now) {
   stage_ = stage::searching;
-  shared_.transit(role_event::search);
   // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
   const bool is_urgent = shared_.options.has_arbiter && has_seen_master_end_ && failures_ == 1;
   discovery_.begin(shared_, now, is_urgent ? 2 * shared_.options.discovery_grace : shared_.options.discovery_timeout);
@@ -77,8 +64,6 @@ bool follower::is_suitable(const self_description& master) const {
   return is_serving_master(master) &&
          (found.has_same_database() ? found.relation != relation::predecessor : !shared_.history().has_database());
 }
-
-void follower::handle_discovery_complete(std::uint64_t round, instant now) { discovery_.handle_complete(round); }
 
 void follower::finish_search(instant now) {
   discovery_.cancel();
@@ -182,7 +167,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
 }
 
 void follower::set_replica_set_from_discovery(instant now) {
-  std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
+  std::vector<replica_info> serving{{shared_.options.name, shared_.endpoints}};
   for (const auto& answer : discovery_.answers()) {
     if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
       serving.push_back({answer.replica.name, answer.replica.endpoints});
@@ -199,35 +184,34 @@ void follower::set_replica_set_from_discovery(instant now) {
 }
 
 void follower::report_unlisted_copy(instant now) {
-  if (!calling_copy_ || calling_copy_->round == shared_.last_discovery_round || shared_.phase() == phase::refused) {
+  if (!calling_copy_ || calling_copy_->round == shared_.memory.last_discovery_round ||
+      shared_.phase() == phase::refused) {
     return;
   }
   if (now >= calling_copy_->last_call + 2 * shared_.options.announce_interval) {
     calling_copy_.reset();
-    return shared_.trouble.clear();
+    return obstacle_.reset();
   }
   const auto& copy = calling_copy_->master;
-  shared_.trouble = fmt::format(
-      "master '{}' runs on a copied or restored database at an unknown address{}, so '{}' does not follow it; if it "
-      "has moved there for good, add that address to this replica's --join or Ice.Default.Locator and restart it, or "
-      "else stop the copy",
-      copy.name, shared_.location_suffix(copy), shared_.options.name);
+  obstacle_ = conditions::unlisted_copy{copy.name, shared_.location_suffix(copy)};
 }
 
 void follower::open_session(const discovery::answer& upstream, instant now) {
   upstream_ = upstream;
-  last_attempt_ = {last_attempt_.number + 1};
+  ++shared_.memory.last_open_attempt;
+  has_new_endpoints_ = false;
   stage_ = stage::opening;
   due_ = now + shared_.options.open_timeout;
-  shared_.transit(role_event::open_session);
-  shared_.send(upstream.from, open{.attempt = last_attempt_.number,
+  shared_.send(upstream.from, open{.attempt = shared_.memory.last_open_attempt,
                                    .purpose = open_purpose::follow,
                                    .wants_snapshot = wants_snapshot_,
                                    .from = shared_.describe_self()});
 }
 
 void follower::handle_refused(peer_id from, const refused& received, instant now) {
-  if (stage_ != stage::opening || received.attempt != last_attempt_.number || from != upstream_.from) return;
+  if (stage_ != stage::opening || received.attempt != shared_.memory.last_open_attempt || from != upstream_.from) {
+    return;
+  }
   const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
   if (!is_temporary) become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
   back_off(now);
@@ -235,7 +219,7 @@ void follower::handle_refused(peer_id from, const refused& received, instant now
 
 void follower::handle_opened(peer_id from, const opened& received, instant now) {
   const bool is_awaited =
-      stage_ == stage::opening && received.attempt == last_attempt_.number && from == upstream_.from;
+      stage_ == stage::opening && received.attempt == shared_.memory.last_open_attempt && from == upstream_.from;
   if (!is_awaited) {
     if (!session_ || session_->id != received.session) shared_.decline_session(from, received.session);
     return;
@@ -253,7 +237,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
   for (const auto& replica : received.replicas.replicas) {
     if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
   }
-  last_master_ = received.from.name;
+  shared_.memory.last_master = received.from.name;
   has_seen_master_end_ = false;
   calling_copy_.reset();
   // A master without an arbiter does not keep the record true, so this slave gives up its place there.
@@ -264,8 +248,7 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
       fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
                   received.from.name, received.from.history.terms.current(), verdict.fork,
                   received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
-  shared_.transit(role_event::catch_up);
-  shared_.trouble.clear();
+  obstacle_.reset();
   if (verdict.has_tail && tail_.begin(verdict.fork, received.from, /*given_up=*/false)) {
     stage_ = stage::saving_tail;
   } else {
@@ -312,19 +295,19 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
 }
 
 void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
-  shared_.transit(role_event::be_refused);
   startup_deadline_ = instant_never;
-  shared_.trouble = text;
+  obstacle_ = conditions::cannot_follow{text};
   if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
 }
 
 void follower::observe(const self_description& other, instant now) {
-  if (is_retired_ || !is_serving_master(other)) return;
+  if (!is_serving_master(other)) return;
   if (!session_) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.
     if (is_stray_copy(other, shared_.describe_self())) {
-      calling_copy_ = calling_copy{other, calling_copy_ ? calling_copy_->round : shared_.last_discovery_round, now};
+      calling_copy_ =
+          calling_copy{other, calling_copy_ ? calling_copy_->round : shared_.memory.last_discovery_round, now};
     } else if (is_suitable(other)) {
       shared_.journal.remember_replica({other.name, other.endpoints}, now);
     }
@@ -357,8 +340,8 @@ void follower::hurry_search_for(const self_description& master, instant now) {
 }
 
 void follower::announce_endpoints(instant now) {
-  last_attempt_.has_old_endpoints = true;
-  if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
+  has_new_endpoints_ = true;
+  if (stage_ == stage::following && shared_.is_store_idle()) acknowledge(now);
 }
 
 std::optional<replica_info> follower::current_master() const {

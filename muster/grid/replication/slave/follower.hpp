@@ -9,12 +9,12 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/replication/protocol/discovery.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
+#include "muster/grid/replication/common/discovery.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
-#include "muster/grid/replication/shared_state.hpp"
 #include "muster/grid/replication/slave/snapshot_receiver.hpp"
 #include "muster/grid/replication/slave/tail_saver.hpp"
-#include "muster/grid/replication/startup/history_checks.hpp"
 
 namespace muster::replication {
 
@@ -32,18 +32,15 @@ class follower {
   explicit follower(shared_state& shared) : shared_{shared} {}
 
   void start(instant now);
-  /// The replica takes another role. The follower ignores other replicas until `restart`, which begins afresh.
-  void retire();
-  void restart(instant now);
-  [[nodiscard]] bool is_retired() const noexcept { return is_retired_; }
 
   void handle_description(peer_id from, const description& received, instant now);
-  void handle_discovery_complete(std::uint64_t round, instant now);
+  void handle_discovery_complete(std::uint64_t round) noexcept { discovery_.handle_complete(round); }
   void handle_opened(peer_id from, const opened& received, instant now);
   void handle_refused(peer_id from, const refused& received, instant now);
   void handle_append(peer_id from, append received, instant now);
   void handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now);
-  void handle_closed(peer_id from, const closed& received, instant now);
+  /// Returns whether it has ended the session.
+  bool handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// Called when a write to the store ends. After an `io_error`, the caller stops the whole replica.
@@ -60,26 +57,27 @@ class follower {
   /// Stops, because this replica wants to be the master. `start` resumes.
   void stand_for_master();
   /// Continues with work that had to wait while the store was busy with another write.
-  void begin_steps(instant now);
+  void resume_writes(instant now);
 
+  [[nodiscard]] phase current_phase() const noexcept;
+  /// Why this slave follows no master, if an operator must act.
+  [[nodiscard]] const std::optional<condition>& obstacle() const noexcept { return obstacle_; }
   [[nodiscard]] std::optional<replica_info> current_master() const;
   [[nodiscard]] std::optional<peer_id> master_peer() const {
     return session_ ? std::optional{session_->peer} : std::nullopt;
   }
   /// See `options::startup_catch_up_timeout`. Once false, it stays false.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
-  /// The last master that this process followed; empty if there was none.
-  [[nodiscard]] const std::string& last_master() const noexcept { return last_master_; }
   /// The replicas that have answered the last search, unless that has found a master.
   [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
     return replicas_without_master_;
   }
   [[nodiscard]] std::optional<instant> search_end() const noexcept { return search_end_; }
-  /// When a master last counted this replica as active; `instant::min()` if none has since the process started.
-  [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
   /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
   [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
-  [[nodiscard]] bool is_writing() const noexcept { return tail_.is_saving() || pending_write_ != write_kind::nothing; }
+  [[nodiscard]] bool is_writing() const noexcept {
+    return shared_.is_saving_file || pending_write_ != write_kind::nothing;
+  }
 
  private:
   enum class stage : std::uint8_t {
@@ -93,12 +91,6 @@ class follower {
     receiving,  ///< receives a snapshot
   };
   enum class write_kind : std::uint8_t { nothing, terms, changes, chunk, snapshot };
-
-  /// An `open` message that this replica has sent.
-  struct attempt {
-    std::uint64_t number{0};  ///< so that an answer to an older one is recognized
-    bool has_old_endpoints{false};
-  };
 
   /// A master on a copy of this replica's database. It may be a rehearsal, so its address is not remembered.
   struct calling_copy {
@@ -118,6 +110,7 @@ class follower {
     instant last_sent{};
     serial acknowledged{};             ///< the last change that the master has declared successful
     std::optional<append> deferred{};  ///< a message that arrived while the store was busy
+    bool is_active{false};             ///< the master has said that this slave has caught up
   };
 
   // follower.cpp: from searching to an open session
@@ -165,20 +158,18 @@ class follower {
 
   shared_state& shared_;
   stage stage_{stage::stopped};
-  bool is_retired_{true};
   instant due_{};
   instant startup_deadline_{instant_never};
   bool has_found_master_{false};
   unsigned failures_{0};
-  std::string last_master_;
   discovery discovery_;
   std::optional<std::vector<self_description>> replicas_without_master_;
   std::optional<instant> search_end_;
-  instant last_contact_{instant::min()};
   bool has_seen_master_end_{false};
   term announced_term_;  // of the last master that has made this slave search at once
   std::optional<calling_copy> calling_copy_;
-  attempt last_attempt_;
+  bool has_new_endpoints_{false};  // since the last `open`
+  std::optional<condition> obstacle_;
   discovery::answer upstream_;  // the replica that was last asked for a session
   std::optional<session> session_;
   bool wants_snapshot_{false};

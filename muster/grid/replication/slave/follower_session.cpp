@@ -14,11 +14,11 @@ bool follower::in_session(session_id id, peer_id from) const {
 
 void follower::begin_session(instant now) {
   stage_ = session_->plan == catch_up_plan::log ? stage::adopting : stage::receiving;
-  begin_steps(now);
+  resume_writes(now);
 }
 
-void follower::begin_steps(instant now) {
-  if (shared_.current_step_owner != step_owner::none) return;
+void follower::resume_writes(instant now) {
+  if (!shared_.is_store_idle()) return;
   if (stage_ == stage::receiving) {
     if (!receiver_) {
       receiver_.emplace(shared_, session_->master);
@@ -53,7 +53,7 @@ durable_meta follower::meta_as_slave() const {
 void follower::begin_write(write_kind kind, commit next) {
   pending_write_ = kind;
   writing_session_ = session_->id;
-  shared_.begin_step(step_owner::follower, std::move(next));
+  shared_.begin_write(write_purpose::data, std::move(next));
 }
 
 void follower::acknowledge(instant now) {
@@ -64,16 +64,13 @@ void follower::acknowledge(instant now) {
   } else {
     appended out{
         .session = session_->id, .last = shared_.history().last, .replica_set_version = session_->replica_set_version};
-    if (last_attempt_.has_old_endpoints && !replica_set_shows_own_endpoints()) {
-      out.endpoints = shared_.options.endpoints;
-    }
+    if (has_new_endpoints_ && !replica_set_shows_own_endpoints()) out.endpoints = shared_.endpoints;
     shared_.send(session_->peer, std::move(out), session_->version);
   }
 }
 
 bool follower::replica_set_shows_own_endpoints() const {
-  return std::ranges::find(shared_.replica_set.replicas,
-                           replica_info{shared_.options.name, shared_.options.endpoints}) !=
+  return std::ranges::find(shared_.replica_set.replicas, replica_info{shared_.options.name, shared_.endpoints}) !=
          shared_.replica_set.replicas.end();
 }
 
@@ -84,7 +81,7 @@ void follower::handle_append(peer_id from, append received, instant now) {
     return;  // an old duplicate: the master sends no changes until this replica is ready for them
   }
   update_from_master(received, now);
-  if (shared_.current_step_owner != step_owner::none) {
+  if (!shared_.is_store_idle()) {
     // Keep this message until the current write to the store ends. It is enough to keep one message, because the
     // master sends only one batch of changes at a time. But a heartbeat must not overwrite that batch.
     if (!session_->deferred || !received.entries.empty()) session_->deferred = std::move(received);
@@ -106,9 +103,8 @@ void follower::update_from_master(const append& received, instant now) {
       session_->master.endpoints = replicas.front().endpoints;
     }
   }
-  if (received.active) last_contact_ = now;
-  if (received.active && shared_.phase() != phase::active) {
-    shared_.transit(role_event::become_active);
+  if (received.active) shared_.memory.last_contact = now;
+  if (received.active && !std::exchange(session_->is_active, true)) {
     startup_deadline_ = instant_never;
     reset_failures();
     shared_.report(event_kind::slave_caught_up, session_->master.name,
@@ -120,7 +116,7 @@ void follower::update_from_master(const append& received, instant now) {
 void follower::reset_failures() {
   failures_ = 0;
   last_failure_.clear();
-  shared_.storage_trouble.clear();
+  shared_.storage_refusal.reset();
 }
 
 void follower::apply(append received, instant now) {
@@ -171,7 +167,7 @@ void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, inst
     acknowledge(now);
     return;
   }
-  begin_steps(now);
+  resume_writes(now);
 }
 
 void follower::take_next_chunk(instant now) {
@@ -238,7 +234,7 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
       stage_ = stage::following;
       break;
   }
-  begin_steps(now);
+  resume_writes(now);
 }
 
 void follower::handle_apply_failure(const std::string& text, instant now) {
@@ -269,11 +265,12 @@ void follower::lose_master(const std::string& text, instant now) {
   back_off(now);
 }
 
-void follower::handle_closed(peer_id from, const closed& received, instant now) {
-  if (!in_session(received.session, from)) return;
+bool follower::handle_closed(peer_id from, const closed& received, instant now) {
+  if (!in_session(received.session, from)) return false;
   has_seen_master_end_ = received.reason == refusal::session_unwanted || received.reason == refusal::storage;
   end_session(std::nullopt, received.message);
   lose_master(received.message, now);
+  return true;
 }
 
 void follower::handle_peer_gone(peer_id peer, instant now) {
@@ -297,7 +294,7 @@ void follower::handle_tick(instant now) {
     case stage::searching:
       // The store may still be writing changes of the previous master. Wait for that write, so that the history that
       // this replica reports to the next master includes these changes.
-      if (discovery_.is_over(now) && shared_.current_step_owner != step_owner::follower) finish_search(now);
+      if (discovery_.is_over(now) && shared_.pending_write() != write_purpose::data) finish_search(now);
       return;
     case stage::opening:
       if (now >= due_) back_off(now);
@@ -307,7 +304,7 @@ void follower::handle_tick(instant now) {
     case stage::following:
     case stage::receiving: break;
   }
-  if (shared_.current_step_owner == step_owner::follower) return;
+  if (shared_.pending_write() == write_purpose::data) return;
   if (now >= session_->last_received + silence_timeout()) {
     end_session(refusal::missed_bound,
                 fmt::format("'{}' has not heard from its master for too long", shared_.options.name));
@@ -328,10 +325,10 @@ instant follower::stage_deadline() const {
     case stage::backing_off:
     case stage::opening: return due_;
     case stage::searching:
-      return shared_.current_step_owner == step_owner::follower ? instant_never : discovery_.deadline();
+      return shared_.pending_write() == write_purpose::data ? instant_never : discovery_.deadline();
     case stage::following:
     case stage::receiving:
-      if (shared_.current_step_owner == step_owner::follower) return instant_never;
+      if (shared_.pending_write() == write_purpose::data) return instant_never;
       return std::min(session_->last_received + silence_timeout(),
                       std::max(session_->last_received, session_->last_sent) + 2 * shared_.options.resend_interval);
     case stage::stopped:

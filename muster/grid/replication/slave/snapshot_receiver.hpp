@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
 #include "muster/grid/replication/protocol/messages.hpp"
-#include "muster/grid/replication/shared_state.hpp"
 
 namespace muster::replication {
 

@@ -9,7 +9,7 @@
 namespace muster::replication {
 
 bool tail_saver::begin(serial fork, const self_description& sender, bool given_up) {
-  if (is_saving()) return true;  // an earlier session has begun the write, and this one waits for it too
+  if (shared_.is_saving_file) return true;  // an earlier session has begun the write, and this one waits for it too
   const change_log& log = shared_.journal.log();
   auto message = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
                              shared_.history().last, sender.name);
@@ -28,6 +28,7 @@ bool tail_saver::begin(serial fork, const self_description& sender, bool given_u
   shared_.effects.tail = save_tail{.suggested_name = tail_file_name(tail),
                                    .content = encode(tail),
                                    .needs_decision = !given_up && may_be_acknowledged(tail)};
+  shared_.is_saving_file = true;
   message_ = std::move(message);
   return true;
 }

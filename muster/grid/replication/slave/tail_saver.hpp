@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "muster/grid/replication/shared_state.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
 
 namespace muster::replication {
 
@@ -16,7 +16,6 @@ class tail_saver {
   [[nodiscard]] bool begin(serial fork, const self_description& sender, bool given_up);
   /// After an error, the replica must keep its data.
   [[nodiscard]] result<void> handle_saved(const result<std::string>& file);
-  [[nodiscard]] bool is_saving() const noexcept { return !message_.empty(); }
 
  private:
   shared_state& shared_;

@@ -1,0 +1,30 @@
+#include "muster/grid/replication/checks/copy_checks.hpp"
+
+#include <tuple>
+
+namespace muster::replication {
+
+bool has_succeeded(const self_description& copy, const self_description& original) noexcept {
+  if (has_replicated_apart(copy.history, original.history)) return true;
+  const bool is_followed = copy.evidence.has_active_slaves || copy.phase == phase::active;
+  return is_followed && !original.evidence.has_active_slaves && terms_apart(original.history, copy.history).empty() &&
+         original.history.last == fork_point(copy.history, original.history);
+}
+
+bool is_stray_copy(const self_description& other, const self_description& self) noexcept {
+  return compare(self.history, other.history).copy == copy_side::other && !has_succeeded(other, self);
+}
+
+bool outranks_twin(const self_description& self, const self_description& twin) noexcept {
+  const auto rank = [](const self_description& one) {
+    return std::tuple{one.history.replicated, one.evidence.has_active_slaves, one.history.last};
+  };
+  return rank(self) > rank(twin) || (rank(self) == rank(twin) && twin.phase == phase::stepped_down);
+}
+
+bool restores_lost_master(const durable_meta& own, const history& source) noexcept {
+  // The stored `acknowledged` lags behind the answers, so only `last` is a bound.
+  return own.lost && own.last_role == role::master && compare(own.lost->history, source).relation == relation::same;
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,35 @@
+#include "muster/grid/replication/checks/emptiness_check.hpp"
+
+namespace muster::replication {
+
+void emptiness_check::observe(const self_description& other, instant now) {
+  if (other.history.has_database()) {
+    if (has_data_until_.size() >= options_.known_replicas_max) has_data_until_.clear();
+    has_data_until_[other.name] = now + 2 * answer_lifetime();
+  } else if (can_ask_again() && has_data_until_.erase(other.name) != 0) {
+    forget_answers();
+  }
+}
+
+void emptiness_check::handle_locator_answer(const std::string& locator, instant now) {
+  std::erase_if(answered_at_, [&](const auto& entry) { return now - entry.second > answer_lifetime(); });
+  answered_at_[locator] = now;
+}
+
+std::optional<std::string> emptiness_check::replica_with_data(instant now) const {
+  for (const auto& [name, until] : has_data_until_) {
+    if (now < until || !can_ask_again()) return name;
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> emptiness_check::silent_locators(instant now) const {
+  auto out = contacts_.locators();
+  std::erase_if(out, [&](const std::string& locator) {
+    const auto found = answered_at_.find(locator);
+    return found != answered_at_.end() && now - found->second <= answer_lifetime();
+  });
+  return out;
+}
+
+}  // namespace muster::replication

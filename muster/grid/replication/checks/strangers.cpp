@@ -1,0 +1,37 @@
+#include "muster/grid/replication/checks/strangers.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "muster/grid/replication/checks/history_checks.hpp"
+
+namespace muster::replication {
+namespace {
+
+/// Two unchanged grids may list each other, and only one of them must give way.
+bool is_more_established(const history& own, const history& other) {
+  const auto rank = [](const history& of) { return std::tuple{of.last, of.terms.current().number, of.replicated}; };
+  return rank(own) > rank(other);
+}
+
+}  // namespace
+
+answer_verdict judge_answer(const self_description& asker, const self_description& sender, const trail& way,
+                            bool keeps_role) {
+  const bool is_other_grid =
+      sender.history.has_database() ? sender.history.database != asker.history.database : sender.role == role::master;
+  if (!asker.history.has_database() || !is_other_grid) return answer_verdict::counts;
+  // An operator who asks for a copy may well have replaced the database at a known address.
+  if (way.is_configured && asker.phase == phase::copying) return answer_verdict::counts;
+  // A replica that has lost its disk must be called until it is back.
+  if (keeps_role && is_newly_founded(sender.history)) {
+    if (std::ranges::count(way.recorded, sender.name, &replica_info::name) != 0) return answer_verdict::ignored;
+    const bool is_listed = way.is_listed && sender.name != asker.name;
+    if (is_listed && is_more_established(asker.history, sender.history)) return answer_verdict::invited;
+  }
+  if (way.is_configured && way.recorded.empty()) return answer_verdict::counts;
+  // A replica without a database has only just started.
+  return sender.history.has_database() ? answer_verdict::stranger : answer_verdict::ignored;
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,191 @@
+#include "muster/grid/replication/checks/takeover_checks.hpp"
+
+#include <algorithm>
+#include <utility>
+#include "muster/grid/replication/checks/history_checks.hpp"
+
+namespace muster::replication {
+namespace {
+
+using claim_verdict = result<std::optional<claim>>;
+
+listed_replica listing_of(const self_description& replica) { return {replica.name, replica.disk}; }
+
+/// The old holder stays listed until the new one serves, in case the new one fails before that.
+claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
+  grid_record next = *slave.record;
+  next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
+  next.slaves.push_back(std::exchange(next.holder, listing_of(slave.self)));
+  std::erase_if(next.slaves, [&](const listed_replica& other) { return other == next.holder || next.is_founding; });
+  return {std::move(next), std::move(reason), slave.record->holder};
+}
+
+/// A slave with further changes would have to drop them and fetch a snapshot, so it goes first.
+bool is_behind_a_listed_slave(const candidacy& slave) {
+  return std::ranges::any_of(*slave.others, [&](const self_description& other) {
+    return slave.record->vouches_for(other) && other.history.last > slave.self.history.last;
+  });
+}
+
+bool would_stop_working_grid(const candidacy& slave) {
+  const bool is_master_gone =
+      slave.is_expired || slave.has_seen_master_end || slave.record->holder == listing_of(slave.self);
+  return !is_master_gone && (slave.others ? slave.others->size() : 0) < slave.active_slaves_min;
+}
+
+claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
+  const grid_record& record = *slave.record;
+  const auto because = [&](std::string_view fate) {
+    return succeed_holder(slave, fmt::format("master '{}' {}", record.holder.name, fate), random);
+  };
+  const bool has_followed_holder = record.term == slave.self.history.terms.current();
+  if (slave.reason == election_reason::promotion && would_stop_working_grid(slave)) {
+    return fail(errc::conflict,
+                "master '{}' may still be working, and this replica reaches too few slaves to accept changes "
+                "(Muster.Registry.MinActiveSlaves is {}); repair the network, or use --force",
+                record.holder.name, slave.active_slaves_min);
+  }
+  if (slave.reason >= election_reason::promotion) return because("is replaced by an operator");
+  if (slave.reason == election_reason::switchover && has_followed_holder) return because("has handed over");
+  if (record.holder == listing_of(slave.self)) return because("resumes its role");
+  if (record.is_paused) {
+    if (!slave.others) return std::nullopt;
+    return fail(errc::conflict, "takeover is paused; start '{}', or use `muster replicas resume` or `promote`",
+                record.holder.name);
+  }
+  if (slave.is_expired) return because("has stopped renewing the arbiter's record");
+  // A master with enough slaves would have unlisted this one by now.
+  if (slave.has_stranded_quorum && has_followed_holder) return because("is cut off from the slaves that it needs");
+  if (slave.has_seen_master_end && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
+    return because("has closed its connection and does not answer");
+  }
+  return std::nullopt;
+}
+
+/// A record that vouches for this replica alone. The checks are those of a master's start.
+claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
+  const history& own = slave.self.history;
+  options start;
+  start.force = slave.reason == election_reason::forced;
+  const auto verdict = check_start(slave.self, slave.meta, *slave.others, start);
+  if (verdict.refused) return fail(error{errc::conflict, verdict.cause_for_promotion(start.force)});
+  if (slave.reason == election_reason::promotion && slave.contacts != nullptr) {
+    const auto accepted = slave.contacts->check_replicas(slave.meta.known_replicas, *slave.others);
+    if (!accepted) return fail(accepted.error());
+  }
+  grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
+  next.is_paused = slave.record ? slave.record->is_paused : slave.was_paused;
+  // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
+  if (slave.reason == election_reason::none) return claim{next, "the master adopts the arbiter"};
+  const auto highest =
+      std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
+  next.term = term::begun_by(start.force ? term_origin::decision : term_origin::promotion,
+                             std::max(highest + 1, verdict.new_term_number.value_or(0)), random);
+  return claim{next, "an operator has promoted it, although the arbiter does not list it"};
+}
+
+/// It last ran as a master without an arbiter, and no slave has taken over since.
+bool may_adopt(const candidacy& slave) {
+  if (!slave.meta.disk.is_none() || slave.meta.last_role != role::master) return false;
+  const term own = slave.self.history.terms.current();
+  return !slave.record || slave.record->term == own || slave.record->term.number < own.number;
+}
+
+/// Both the arbiter and this replica are empty. Others may have the data, and just be slower to start.
+claim_verdict check_founding(const candidacy& slave, prng& random) {
+  if (!slave.may_found) return std::nullopt;
+  if (!slave.awaited_locators.empty()) {
+    return fail(
+        errc::unavailable,
+        "'{}' is empty, and founds a grid only when the replicas at `{}` have answered that they are empty too; "
+        "start them, or go ahead without their data by starting this one with Muster.Registry.FoundAlone=1",
+        slave.self.name, fmt::join(slave.awaited_locators, "` and `"));
+  }
+  return claim{{.database = uuid::random(random),
+                .term = {1, uuid::random(random)},
+                .holder = listing_of(slave.self),
+                .is_founding = true},
+               "the grid is new"};
+}
+
+claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& usable, prng& random) {
+  const auto& record = slave.record;
+  if (slave.self.history.has_database()) {
+    if (slave.reason == election_reason::forced || (slave.reason == election_reason::promotion && !usable)) {
+      return check_sole_claim(slave, random);
+    }
+    if (may_adopt(slave)) return !record || slave.is_expired ? check_sole_claim(slave, random) : std::nullopt;
+  } else if (!record) {
+    return check_founding(slave, random);
+  }
+  if (!usable) return fail(usable.error());
+  const auto has_data = [](const self_description& replica) { return replica.history.has_database(); };
+  const bool are_all_empty = !has_data(slave.self) && std::ranges::none_of(*slave.others, has_data);
+  if (are_all_empty && slave.may_found && !slave.is_expired) {
+    return fail(errc::conflict,
+                "the arbiter's record names master '{}', which this empty replica does not reach; if that master "
+                "belongs to another grid, give this grid its own Muster.Registry.Arbiter.Key; otherwise check the "
+                "network, and --join or Ice.Default.Locator",
+                record->holder.name);
+  }
+  const auto is_listed = [&](const self_description& other) { return record->vouches_for(other); };
+  if (slave.reason == election_reason::none && (!slave.is_expired || std::ranges::any_of(*slave.others, is_listed))) {
+    return std::nullopt;
+  }
+  if (are_all_empty) {
+    return fail(errc::conflict,
+                "no replica that answers has data, but the arbiter has the record of a grid; if that is another grid, "
+                "give this one its own Muster.Registry.Arbiter.Key; if it is this grid, bring back '{}' with its data, "
+                "or give that data up and delete the record{}",
+                fmt::join(record->names(), "' or '"), slave.record_removal);
+  }
+  return fail(errc::conflict,
+              "only a replica in sync may take over; bring back '{}' with its data, or make sure that it is stopped "
+              "and give up its last changes with `muster replicas promote --force NAME`",
+              fmt::join(record->names(), "' or '"));
+}
+
+/// The rules keep the record true, but an operator can go around them, or restore a whole disk or the arbiter.
+result<void> check_against_others(const candidacy& slave) {
+  if (auto usable = check_record(slave.record, slave.furthest); !usable) return usable;
+  const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&
+                             slave.furthest.acknowledged > fork_point(slave.self.history, slave.furthest);
+  if (!lacks_changes || !slave.record->vouches_for(slave.self)) return {};
+  return fail(
+      errc::conflict,
+      "the arbiter lists this replica, but another has acknowledged changes up to {} that it lacks; promote that one",
+      slave.furthest.acknowledged);
+}
+
+}  // namespace
+
+result<void> check_record(const std::optional<grid_record>& record, const history& own) {
+  if (record && own.has_database() && record->database != own.database) {
+    return fail(errc::incompatible,
+                "the arbiter's record is for database {}, and this replica has {}; give each grid its own "
+                "Muster.Registry.Arbiter.Key, or stop the other database's replicas and delete the record",
+                record->database, own.database);
+  }
+  const term own_term = own.terms.current();
+  if (record && (record->term == own_term || record->term.number > own_term.number)) return {};
+  return fail(errc::conflict,
+              "the arbiter's record is {}, so nobody takes over; if arbiter and key are right, use `muster replicas "
+              "promote NAME` with the current or last master",
+              record ? "older than the data" : "missing");
+}
+
+result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
+  if (slave.meta.lost) return std::nullopt;  // it would pass for a new replica, which may found a grid
+  const auto usable =
+      check_record(slave.record, slave.self.history).and_then([&] { return check_against_others(slave); });
+  if (!usable && usable.error().code == errc::incompatible) return fail(usable.error());
+  if (usable && (slave.record->vouches_for(slave.self) || slave.record->is_founding)) {
+    return check_listed_claim(slave, random);
+  }
+  if (slave.others) return check_unlisted_claim(slave, usable, random);
+  // A slave has an id for its disk only under a master with an arbiter, so it should see that master's record.
+  if (!usable && !slave.meta.disk.is_none() && slave.self.phase == phase::active) return fail(usable.error());
+  return std::nullopt;
+}
+
+}  // namespace muster::replication

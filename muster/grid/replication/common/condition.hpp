@@ -1,0 +1,69 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "muster/base/instant.hpp"
+#include "muster/grid/lineage/position.hpp"
+
+namespace muster::replication {
+
+/// What an operator must know about a replica. Decisions test these types, and never their text.
+namespace conditions {
+
+/// The replica has set its corrupt database aside.
+struct database_lost {
+  std::optional<serial> needed_from_slave;  ///< set if a slave with the changes up to here can restore this master
+};
+struct cannot_follow {
+  std::string reason;
+};
+/// A master on a copy of this database has called from an address that this slave's searches do not cover.
+struct unlisted_copy {
+  std::string master;
+  std::string location;
+};
+struct stepped_down {
+  std::string reason;
+};
+struct start_refused {
+  std::string reason;
+};
+/// The outcome of a write is unknown, so the process must exit.
+struct storage_failed {
+  std::string cause;
+};
+/// The store has rejected a change, usually because the disk is full. The replica still serves its data.
+struct storage_refusal {
+  std::string cause;
+  instant at;
+};
+struct arbiter_fault {
+  bool is_unreachable{false};  ///< otherwise its record keeps this replica from claiming or renewing it
+  std::string cause;
+
+  friend bool operator==(const arbiter_fault&, const arbiter_fault&) = default;
+};
+/// This master may have been replaced, and so rejects changes.
+struct leadership_unconfirmed {
+  std::optional<arbiter_fault> arbiter;
+};
+/// See `replica::handle_later_term`.
+struct higher_term_seen {
+  std::string evidence;
+};
+struct awaits_bootstrap {};
+
+}  // namespace conditions
+
+using condition =
+    std::variant<conditions::database_lost, conditions::cannot_follow, conditions::unlisted_copy,
+                 conditions::stepped_down, conditions::start_refused, conditions::storage_failed,
+                 conditions::storage_refusal, conditions::arbiter_fault, conditions::leadership_unconfirmed,
+                 conditions::higher_term_seen, conditions::awaits_bootstrap>;
+
+/// The sentence for the log, for `/health` and for callers.
+[[nodiscard]] std::string to_text(const condition& value, const std::string& replica_name);
+
+}  // namespace muster::replication

@@ -1,0 +1,193 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/invariant.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/grid/replication/checks/emptiness_check.hpp"
+#include "muster/grid/replication/common/condition.hpp"
+#include "muster/grid/replication/common/operation.hpp"
+#include "muster/grid/replication/journal/journal.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/protocol/contacts.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
+#include "muster/grid/replication/protocol/message_codec.hpp"
+#include "muster/grid/replication/ready.hpp"
+#include "muster/grid/replication/state_machine.hpp"
+
+namespace muster::replication {
+
+/// The store takes one commit at a time. A `flush` stores only metadata, and no state waits for its outcome.
+enum class write_purpose : std::uint8_t { none, flush, role, data };
+
+/// What the parts of a replica may know about its current state.
+class state_view {
+ public:
+  state_view() = default;
+  state_view(const state_view&) = delete;
+  state_view& operator=(const state_view&) = delete;
+  virtual ~state_view() = default;
+
+  [[nodiscard]] virtual replication::role role() const = 0;
+  [[nodiscard]] virtual replication::phase phase() const = 0;
+  [[nodiscard]] virtual std::optional<replication::condition> condition() const { return std::nullopt; }
+};
+
+/// The few facts that one state leaves to later states. Everything else ends with the state that owns it.
+struct process_memory {
+  // These two keep rising, so that a late answer is never taken for a current one.
+  std::uint64_t last_discovery_round{0};
+  std::uint64_t last_open_attempt{0};
+  std::optional<std::string> last_master;  ///< the last one that this process has followed
+  instant last_contact{instant::min()};    ///< when a master last counted this replica as active
+  instant ignores_full_disk_until{instant::min()};
+  /// The empty database that a resync has replaced. Another emptied replica may still have it, and call this one.
+  uuid abandoned_database;
+  bool has_started_restored{false};  ///< this process has made a restored or copied database a master's
+  std::vector<std::string> unasked;  ///< see `status::unasked`
+};
+
+/// What all states of one replica work with: the options, the journal, the running operation, and the `effects`
+/// (messages, commits, etc.) that the caller of `replica::poll_ready` must carry out.
+struct shared_state {
+  shared_state(replication::options settings, durable_meta meta, change_log log, state_machine& replicated_machine,
+               prng& entropy)
+      : options{std::move(settings)},
+        machine{replicated_machine},
+        random{entropy},
+        incarnation{uuid::random(entropy)},
+        journal{std::move(meta), std::move(log), options} {
+    if (options.has_arbiter) {
+      disk = journal.meta().disk.is_none() || options.initdb_from_replica ? uuid::random(random) : journal.meta().disk;
+    }
+  }
+  shared_state(const shared_state&) = delete;
+  shared_state& operator=(const shared_state&) = delete;
+
+  const replication::options options;  ///< its `role` and `endpoints` are only those of the start
+  state_machine& machine;
+  prng& random;
+  const uuid incarnation;  ///< a random id of this process
+  replication::journal journal;
+  ready effects;
+  operation_slot operation{options.name};
+  process_memory memory;
+
+  // This replica's address and storage:
+  bytes endpoints{options.endpoints};
+  uuid disk;  ///< with an arbiter; becomes `durable_meta::disk` before this replica acknowledges anything
+  std::optional<std::uint64_t> digest;  ///< of the rows at `history().last`; see `store::digest`
+  std::optional<conditions::storage_refusal> storage_refusal;
+  bool is_saving_file{false};  ///< a tail or a backup
+
+  // What it has heard about the other replicas:
+  replication::replica_set replica_set;
+  contact_book contacts{options.locators};
+  emptiness_check emptiness{options, contacts};
+  std::optional<conditions::higher_term_seen> higher_term;
+
+  /// Call it once, before any other function.
+  void show_state_of(const state_view& state) noexcept { state_ = &state; }
+  [[nodiscard]] replication::role role() const { return state_->role(); }
+  [[nodiscard]] replication::phase phase() const { return state_->phase(); }
+  [[nodiscard]] std::optional<condition> state_condition() const { return state_->condition(); }
+  [[nodiscard]] std::string text_of(const condition& value) const { return to_text(value, options.name); }
+  /// The role at a start for which the database has no `appointment`.
+  [[nodiscard]] replication::role configured_role() const noexcept {
+    return options.keeps_role ? role::slave : options.role;
+  }
+  [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }
+
+  /// True for a master, even a read-only one, that has finished its start and has not stepped down or failed.
+  [[nodiscard]] bool is_master_now() const { return phase() == phase::serving || phase() == phase::read_only; }
+
+  [[nodiscard]] self_description describe_self() const {
+    return {.versions = options.versions,
+            .name = options.name,
+            .incarnation = incarnation,
+            .role = role(),
+            .phase = phase(),
+            .history = history(),
+            .endpoints = endpoints,
+            .disk = disk,
+            .evidence = {.has_active_slaves = is_master_now() && replica_set.replicas.size() > 1,
+                         .digest = digest,
+                         .last_change = journal.log().checksum_of(history().last)}};
+  }
+
+  /// What the database must hold so that the next start is in this role.
+  [[nodiscard]] std::optional<appointment> appointment_as(replication::role wanted) const {
+    const bool is_needed = options.keeps_role || wanted != configured_role();
+    return is_needed ? std::optional{appointment{options.name, wanted}} : std::nullopt;
+  }
+
+  /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".
+  [[nodiscard]] std::string location_suffix(const self_description& other) const {
+    const std::string location = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
+    return location.empty() ? location : fmt::format(" ('{}' is at {})", other.name, location);
+  }
+
+  void send(peer_id to, message content, std::uint8_t version = handshake_version) {
+    effects.messages.push_back({to, version, std::move(content)});
+  }
+
+  /// Closes a session that was granted after this replica had stopped waiting for it.
+  void decline_session(peer_id with, session_id id) {
+    send(with, closed{id, refusal::session_unwanted, fmt::format("'{}' has abandoned this attempt", options.name)},
+         options.versions.min);
+  }
+
+  void complete(ticket id, result<serial> outcome) { effects.completions.push_back({id, std::move(outcome)}); }
+  void complete_command(ticket id, const result<void>& outcome) {
+    complete(id, outcome.map([this] { return history().last; }));
+  }
+
+  void report(event_kind kind, std::string replica_name, std::string text,
+              std::optional<refusal> reason = std::nullopt) {
+    effects.events.push_back({kind, std::move(replica_name), history().last, std::move(text), reason});
+  }
+
+  void begin_write(write_purpose purpose, commit write) {
+    MUSTER_INVARIANT(is_store_idle() && !effects.persist, "the store gets one write at a time");
+    pending_write_ = purpose;
+    effects.persist = std::move(write);
+  }
+  write_purpose end_write(const result<void>& outcome, instant now) {
+    MUSTER_INVARIANT(!is_store_idle(), "each outcome belongs to a write");
+    outcome ? journal.succeed() : journal.fail(now);
+    if (!outcome && pending_write_ == write_purpose::data) storage_refusal = {outcome.error().message, now};
+    return std::exchange(pending_write_, write_purpose::none);
+  }
+  [[nodiscard]] write_purpose pending_write() const noexcept { return pending_write_; }
+  [[nodiscard]] bool is_store_idle() const noexcept { return pending_write_ == write_purpose::none; }
+  [[nodiscard]] bool is_writing() const noexcept { return !is_store_idle() || is_saving_file; }
+
+  /// Sets the list of serving replicas. If the list has changed, it is also put into `effects`.
+  /// `master_first` tells whether the first replica in `serving` is the master.
+  void set_replicas(bool master_first, std::vector<replica_info> serving) {
+    if (replica_set.version == 0 || master_first != replica_set.master_first || serving != replica_set.replicas) {
+      replica_set = {.version = replica_set.version + 1, .master_first = master_first, .replicas = std::move(serving)};
+      effects.replicas = std::make_shared<const replication::replica_set>(replica_set);
+    }
+  }
+
+  /// A random time between 0.5 and 1.5 times `mean`, so that replicas do not act in lockstep.
+  [[nodiscard]] duration jittered(duration mean) {
+    const auto span = static_cast<std::uint64_t>(mean.count());
+    return duration{static_cast<duration::rep>(span / 2 + random.below(span + 1))};
+  }
+
+ private:
+  const state_view* state_{nullptr};
+  write_purpose pending_write_{write_purpose::none};
+};
+
+}  // namespace muster::replication

@@ -1,0 +1,111 @@
+#include "muster/grid/replication/failover/election.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::replication {
+
+election::election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end,
+                   instant now)
+    : shared_{shared},
+      arbiter_{arbiter},
+      follower_{own_follower},
+      backoff_end_{backoff_end},
+      // A replica with data that starts at the same time can be found only when it serves.
+      bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {}
+
+void election::begin_promotion() {
+  call_before_promotion_ = arbiter_.last_call();
+  arbiter_.call_soon();
+}
+
+void election::fail_promotion(error cause) {
+  if (shared_.operation.get<operations::promotion>() == nullptr || own_call_ <= call_before_promotion_) return;
+  shared_.operation.finish(fail(std::move(cause)));
+}
+
+void election::advance(instant now) {
+  is_partitioned_ = partition_.is_out_of_reach(shared_.memory.last_contact, now);
+  if (follower_.master_peer() || !search_end_before_call_) last_followed_at_ = now;
+  if (arbiter_.is_calling() || (now < arbiter_.call_due() && follower_.search_end() == search_end_before_call_)) return;
+  search_end_before_call_ = follower_.search_end();
+  furthest_before_call_ = arbiter_.furthest_history();
+  term_before_call_ = shared_.history().terms.current();
+  own_call_ = arbiter_.call(std::nullopt, now);
+}
+
+std::optional<won_claim> election::handle_answer(record_watch::news news, instant now) {
+  using enum record_watch::news;
+  if (own_call_ != arbiter_.last_call()) return std::nullopt;
+  if (auto sent = std::exchange(claim_, std::nullopt)) {
+    if (news == written) return won_claim{*std::move(sent), own_call_, arbiter_.called_at()};
+    follower_.start(now);
+  }
+  if (news == conflict || news == failed) probe_.reset();
+  if (news == failed) fail_promotion(arbiter_.last_failure());
+  if (news == read) {
+    partition_.handle_read(arbiter_.record(), arbiter_.called_at(), shared_.memory.last_contact, now);
+    consider_claim(now);
+  }
+  return std::nullopt;
+}
+
+bool election::has_stranded_quorum(instant now) const {
+  const auto& others = follower_.replicas_without_master();
+  const auto needed = shared_.options.active_slaves_min;
+  return others && needed != 0 && now - last_followed_at_ >= shared_.options.takeover_timeout &&
+         std::cmp_greater_equal(std::ranges::count(*others, phase::searching, &self_description::phase), needed);
+}
+
+void election::consider_claim(instant now) {
+  const auto* const promotion = shared_.operation.get<operations::promotion>();
+  const bool is_automatic = promotion == nullptr;
+  if (!search_end_before_call_ || follower_.is_writing() || (is_automatic && now < backoff_end_)) return;
+  if (shared_.history().terms.current() != term_before_call_) return;
+  const duration timeout = shared_.options.takeover_timeout;
+  const bool is_probe_unanswered = probe_ && arbiter_.record() == probe_ && arbiter_.is_unchanged_for(timeout * 2 / 5);
+  const bool has_searched_enough = *search_end_before_call_ >= bootstrap_not_before_;
+  const auto awaited = shared_.emptiness.silent_locators(now);
+  auto verdict = check_claim({.self = shared_.describe_self(),
+                              .meta = shared_.journal.meta(),
+                              .record = arbiter_.record(),
+                              .others = follower_.replicas_without_master(),
+                              .furthest = furthest_before_call_,
+                              .reason = is_automatic ? election_reason::none : promotion->reason,
+                              .is_expired = is_probe_unanswered || arbiter_.is_unchanged_for(timeout),
+                              .has_seen_master_end = follower_.has_seen_master_end(),
+                              .may_found = has_searched_enough && !shared_.emptiness.replica_with_data(now),
+                              .has_stranded_quorum = has_stranded_quorum(now),
+                              .awaited_locators = awaited,
+                              .record_removal = shared_.options.record_removal,
+                              .contacts = &shared_.contacts,
+                              .was_paused = arbiter_.is_paused(),
+                              .active_slaves_min = shared_.options.active_slaves_min},
+                             shared_.random);
+  if (is_automatic) arbiter_.set_obstacle(verdict ? std::nullopt : std::optional{verdict.error()});
+  if (!verdict) {
+    return fail_promotion(
+        {errc::conflict, fmt::format("'{}' stays a slave: {}", shared_.options.name, verdict.error().message)});
+  }
+  if (!*verdict) return;
+  const bool hears_master =
+      follower_.master_peer() && shared_.memory.last_contact > now - 2 * shared_.options.heartbeat_interval;
+  if (hears_master && is_automatic && !is_probe_unanswered) {
+    // The arbiter may refuse all writes. Leaving the master would then stop a healthy grid, and gain nothing. So the
+    // slave first writes the record as it is, and gives the master time to write too.
+    own_call_ = arbiter_.call(arbiter_.record(), now);
+    probe_ = arbiter_.record();
+    ++probe_->renewal;
+    return;
+  }
+  // The session ends before the claim is sent (rule 4). If this slave went on answering the old master, then:
+  // 1. The arbiter applies the claim, and this replica begins its term.
+  // 2. The old master, which has not read the record yet, sends a change, and this replica acknowledges it.
+  // 3. The old master reports success for a change that the new term lacks.
+  // Without a session, the old master waits for this slave, and can no longer remove it from the record.
+  claim_ = *std::move(verdict);
+  follower_.stand_for_master();
+  own_call_ = arbiter_.call(claim_->record, now);
+}
+
+}  // namespace muster::replication

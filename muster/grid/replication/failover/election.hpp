@@ -1,0 +1,60 @@
+#pragma once
+
+#include <optional>
+
+#include "muster/grid/replication/checks/takeover_checks.hpp"
+#include "muster/grid/replication/failover/partition_detector.hpp"
+#include "muster/grid/replication/failover/record_watch.hpp"
+#include "muster/grid/replication/slave/follower.hpp"
+
+namespace muster::replication {
+
+/// A claim that the arbiter has accepted.
+struct won_claim {
+  replication::claim claim;
+  record_watch::call_number call{0};
+  instant called_at{};
+};
+
+/// A slave's part in leader election (docs/internals/protocols/takeover.md). It reads the arbiter's record, and claims
+/// it if the master is gone or a promotion is running. It fails that promotion if it cannot.
+class election {
+ public:
+  /// Until `backoff_end`, the slave leaves automatic claims to the others.
+  election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end, instant now);
+
+  /// The answer to a call that has already begun cannot fail the promotion, because it may be outdated.
+  void begin_promotion();
+  void advance(instant now);
+  /// If it returns a claim, the follower has stopped, and the replica must begin that term.
+  [[nodiscard]] std::optional<won_claim> handle_answer(record_watch::news news, instant now);
+
+  [[nodiscard]] bool is_claiming() const noexcept { return claim_.has_value(); }
+  /// See `replica::is_cut_off`.
+  [[nodiscard]] bool is_partitioned() const noexcept { return is_partitioned_; }
+
+ private:
+  void consider_claim(instant now);
+  [[nodiscard]] bool has_stranded_quorum(instant now) const;
+  void fail_promotion(error cause);
+
+  shared_state& shared_;
+  record_watch& arbiter_;
+  follower& follower_;
+  const instant backoff_end_;
+  const instant bootstrap_not_before_;
+  record_watch::call_number own_call_{0};
+  record_watch::call_number call_before_promotion_{0};
+  std::optional<claim> claim_;        ///< it is being written
+  std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
+  partition_detector partition_{shared_.options};
+  bool is_partitioned_{false};
+  instant last_followed_at_{};
+
+  // What this replica knew when the last read began. What it has learnt since may rightly be newer than the answer.
+  std::optional<instant> search_end_before_call_;
+  history furthest_before_call_;
+  term term_before_call_;
+};
+
+}  // namespace muster::replication

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <optional>
+
+#include "muster/base/instant.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
+
+namespace muster::replication {
+
+/// Tells a slave from its reads of the record whether a master lives that it does not hear. A master that has just
+/// died does not count, nor one that has just taken over and is about to be found.
+class partition_detector {
+ public:
+  explicit partition_detector(const options& settings) noexcept : options_{settings} {}
+
+  /// The read began at `called_at`. For `last_contact`, see `process_memory::last_contact`.
+  void handle_read(const std::optional<grid_record>& record, instant called_at, instant last_contact, instant now);
+  [[nodiscard]] bool is_out_of_reach(instant last_contact, instant now) const noexcept {
+    return seen_at_ > last_contact && seen_at_ > now - options_.takeover_timeout;
+  }
+
+ private:
+  const options& options_;
+  std::optional<grid_record> previous_;
+  instant previous_called_at_{};
+  instant term_seen_at_{};
+  instant seen_at_{instant::min()};
+};
+
+}  // namespace muster::replication

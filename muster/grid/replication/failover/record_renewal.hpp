@@ -1,0 +1,47 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "muster/grid/replication/failover/election.hpp"
+#include "muster/grid/replication/master/in_sync_set.hpp"
+#include "muster/grid/replication/master/leader.hpp"
+
+namespace muster::replication {
+
+/// A master's part in leader election (docs/internals/protocols/takeover.md). It renews the arbiter's record, and lists
+/// the slaves that are in sync.
+class record_renewal {
+ public:
+  record_renewal(shared_state& shared, record_watch& arbiter, leader& own_leader, in_sync_set& in_sync,
+                 const won_claim& won) noexcept
+      : shared_{shared}, arbiter_{arbiter}, leader_{own_leader}, in_sync_{in_sync}, confirming_call_{won.call} {}
+
+  /// For the running operation: renews the record now, and gives the operation a deadline for that.
+  void request_confirmation(instant now);
+  void advance(instant now);
+  /// Returns the outcome of a renewal that has begun after the last `request_confirmation`.
+  [[nodiscard]] std::optional<result<void>> handle_answer(record_watch::news news, instant now);
+
+  [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
+  /// The name of a replica that has claimed the record from this master.
+  [[nodiscard]] std::optional<std::string> successor() const;
+
+ private:
+  [[nodiscard]] result<void> check_renewal(instant now);
+  [[nodiscard]] bool may_recreate_record(instant now);
+  [[nodiscard]] grid_record own_record() const;
+
+  shared_state& shared_;
+  record_watch& arbiter_;
+  leader& leader_;
+  in_sync_set& in_sync_;
+  record_watch::call_number own_call_{0};
+  /// The last call that has shown that the record is this master's. After any other call, the master reads first.
+  record_watch::call_number confirming_call_;
+  record_watch::call_number call_before_request_{0};
+  std::optional<instant> term_check_began_at_;  ///< while the record is missing or outdated
+  instant deadline_{};
+};
+
+}  // namespace muster::replication

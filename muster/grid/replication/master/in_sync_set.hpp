@@ -1,0 +1,56 @@
+#pragma once
+
+#include <vector>
+#include "muster/grid/replication/common/shared_state.hpp"
+#include "muster/grid/replication/master/log_shipper.hpp"
+#include "muster/grid/replication/protocol/grid_record.hpp"
+
+namespace muster::replication {
+
+/// Decides which slaves a master lists in the arbiter's record. Like Kafka, it keeps the *maximal* in-sync set: every
+/// slave that the record may list, whatever has become of unanswered writes. The master acknowledges nothing while one
+/// of these is not active. It lives for one term.
+class in_sync_set {
+ public:
+  /// Without an arbiter, the set stays empty.
+  in_sync_set(shared_state& shared, const log_shipper& shipper) noexcept : shared_{shared}, shipper_{shipper} {}
+  /// This replica has taken over in a call that began at `claimed_at`.
+  in_sync_set(shared_state& shared, const log_shipper& shipper, const claim& won, instant claimed_at);
+
+  /// The slaves that the record should list now.
+  [[nodiscard]] std::vector<listed_replica> wanted(instant now) const;
+  /// Call it before the write (rule 2). If the set grew only afterwards, the write could time out and still be applied.
+  /// The master would acknowledge a change without the new slave, and that listed slave could take over and lose it.
+  void handle_writing(const std::vector<listed_replica>& slaves);
+  /// Call it when the arbiter has confirmed a write that began at `called_at` (rule 1). If the set shrank earlier, the
+  /// write could fail, and a slave that is still listed would miss acknowledged changes.
+  void handle_written(const std::vector<listed_replica>& slaves, instant called_at);
+  /// Sets or clears `unconfirmed`.
+  void check_leadership(const std::optional<conditions::arbiter_fault>& arbiter, instant now);
+
+  [[nodiscard]] const std::vector<listed_replica>& maximal() const noexcept { return maximal_; }
+  [[nodiscard]] bool lacks_slave() const;
+  /// When the last successful write of the record began.
+  [[nodiscard]] instant renewed_at() const noexcept { return renewed_at_; }
+  [[nodiscard]] const std::optional<conditions::leadership_unconfirmed>& unconfirmed() const noexcept {
+    return unconfirmed_;
+  }
+  /// The first time after `now` at which `wanted` or `unconfirmed` changes by itself.
+  [[nodiscard]] instant next_deadline(instant now) const noexcept;
+
+ private:
+  [[nodiscard]] instant renewal_overdue_at() const noexcept;
+
+  shared_state& shared_;
+  const log_shipper& shipper_;
+  /// An earlier master may have acknowledged changes up to here without telling this one.
+  const serial inherited_{};
+  /// The old master's slaves stay listed until `arrival_deadline_`, so that they have time to find the new one.
+  std::vector<listed_replica> expected_;
+  const instant arrival_deadline_{};
+  std::vector<listed_replica> maximal_;
+  instant renewed_at_{instant::min()};
+  std::optional<conditions::leadership_unconfirmed> unconfirmed_;
+};
+
+}  // namespace muster::replication

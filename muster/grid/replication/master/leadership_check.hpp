@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+
+#include "muster/base/instant.hpp"
+#include "muster/grid/replication/common/shared_state.hpp"
+#include "muster/grid/replication/master/in_sync_set.hpp"
+#include "muster/grid/replication/master/log_shipper.hpp"
+
+namespace muster::replication {
+
+/// Proves that no slave had replaced this master at some moment. A change gets that proof from the slaves'
+/// acknowledgements. An answer that writes nothing needs a *leadership check* that begins after it: each active and
+/// each listed slave answers a heartbeat, or the arbiter confirms a renewal. One check runs at a time. Raft calls this
+/// ReadIndex.
+class leadership_check {
+ public:
+  using number = std::uint64_t;
+
+  leadership_check(shared_state& shared, log_shipper& slaves, const in_sync_set& in_sync) noexcept
+      : shared_{shared}, slaves_{slaves}, in_sync_{in_sync} {}
+
+  /// Returns the number of a leadership check that has not begun yet.
+  [[nodiscard]] number request() noexcept { return wanted_ = begun_ + 1; }
+  /// Call it after `request`, and after each input.
+  void advance(instant now);
+  /// All leadership checks up to this one are answered.
+  [[nodiscard]] number answered() const noexcept { return answered_; }
+
+ private:
+  shared_state& shared_;
+  log_shipper& slaves_;
+  const in_sync_set& in_sync_;
+  number wanted_{0};
+  number begun_{0};
+  number answered_{0};
+  instant begun_at_{};
+  std::uint64_t mark_{0};  ///< see `log_shipper::await_echo`
+};
+
+}  // namespace muster::replication

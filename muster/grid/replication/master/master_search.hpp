@@ -1,0 +1,47 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "muster/grid/replication/common/discovery.hpp"
+#include "muster/grid/replication/master/log_shipper.hpp"
+
+namespace muster::replication {
+
+/// Why a master must step down, and what it does next.
+struct step_down {
+  std::string reason;
+  bool becomes_slave{false};  ///< otherwise it keeps the role, but accepts no changes
+  bool has_successor{false};  ///< and not a split brain or a clone; a successor may give the role up again
+};
+
+/// A master's regular search for other masters. A search also announces this master to the other replicas.
+class master_search {
+ public:
+  master_search(shared_state& shared, const log_shipper& slaves, instant now) noexcept
+      : shared_{shared}, slaves_{slaves}, due_{now} {}
+
+  void begin(instant now);
+  /// Makes a search due at once, but at most once a second.
+  void hurry(instant now);
+  [[nodiscard]] instant due() const noexcept { return due_; }
+  [[nodiscard]] discovery& round() noexcept { return round_; }
+  [[nodiscard]] const discovery& round() const noexcept { return round_; }
+
+  /// Judges what another replica says about itself. Logs a master that is no reason to step down.
+  [[nodiscard]] std::optional<step_down> observe(const self_description& other, instant now);
+  /// Logs that this master becomes a slave.
+  [[nodiscard]] step_down become_slave(const std::string& evidence);
+
+ private:
+  void report_other_master(const self_description& other);
+
+  shared_state& shared_;
+  const log_shipper& slaves_;
+  discovery round_;
+  instant due_;
+  instant began_at_{};
+  std::string reported_master_;
+};
+
+}  // namespace muster::replication

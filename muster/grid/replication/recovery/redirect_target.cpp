@@ -1,0 +1,31 @@
+#include "muster/grid/replication/recovery/redirect_target.hpp"
+
+#include "muster/grid/lineage/comparison.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
+
+namespace muster::replication {
+
+bool redirect_target::knows_better(const self_description& other) const {
+  const auto found = compare(shared_.history(), other.history);
+  const bool is_later = found.is_successor() || found.relation == relation::ahead;
+  if (shared_.phase() != phase::stepped_down) return is_later && is_serving_master(other);
+  if (other.role == role::slave) return is_later;
+  if (found.relation == relation::rival && found.copy != copy_side::own) return false;  // it is about to step down too
+  return is_serving_master(other) && reason_to_step_down(shared_.describe_self(), other);
+}
+
+void redirect_target::observe(const self_description& other, instant now) {
+  if (target_ && target_->incarnation == other.incarnation) target_.reset();
+  if (!knows_better(other) || (target_ && !is_serving_master(other))) return;
+  target_ = other;
+  heard_at_ = now;
+}
+
+void redirect_target::advance(instant now) {
+  if (!target_) return;
+  // A replica without a session has searched again by then.
+  const bool is_silent = now >= heard_at_ + 3 * shared_.options.retry_delay_max;
+  if (is_silent || shared_.is_master_now() || shared_.phase() == phase::active) target_.reset();
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,26 @@
+#include "muster/grid/replication/recovery/resync.hpp"
+
+#include <algorithm>
+
+#include "muster/grid/replication/checks/copy_checks.hpp"
+#include "muster/grid/replication/checks/history_checks.hpp"
+
+namespace muster::replication {
+
+bool is_call_of_former_grid(const shared_state& own, const describe& received) {
+  const auto& options = own.options;
+  if (!options.keeps_role || options.has_arbiter || options.force || options.read_only) return false;
+  const auto& other = received.from.history;
+  return own.history().has_database() && other.has_database() && other.database != own.history().database &&
+         other.database != own.memory.abandoned_database &&
+         std::ranges::count(received.remembered, options.name) != 0 && is_newly_founded(own.history()) &&
+         !own.machine.has_user_data();
+}
+
+bool can_restore_from(const shared_state& own, const self_description& other) {
+  // With an arbiter, a slave that the record lists takes over.
+  return !own.options.has_arbiter && other.role == role::slave && other.phase == phase::searching &&
+         restores_lost_master(own.journal.meta(), other.history);
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,70 @@
+#include "muster/grid/replication/states/bootstrapping.hpp"
+
+#include <tuple>
+
+#include <fmt/ranges.h>
+
+#include "muster/grid/replication/checks/history_checks.hpp"
+
+namespace muster::replication {
+
+result<void> check_bootstrap(const shared_state& shared, const record_watch& arbiter, instant now) {
+  const auto& options = shared.options;
+  const bool has_data = shared.history().has_database() || shared.journal.meta().lost;
+  if (const auto holder = has_data ? options.name : shared.emptiness.replica_with_data(now)) {
+    return fail(errc::conflict, "the grid is already bootstrapped: server '{}' has a database", *holder);
+  }
+  if (options.has_arbiter) {
+    return fail(errc::conflict, "a grid with an arbiter bootstraps itself as soon as all its servers run{}",
+                arbiter.fault() ? "; but " + shared.text_of(*arbiter.fault()) : "");
+  }
+  if (options.can_bootstrap) return {};
+  return fail(errc::conflict, "replica '{}' is not a server agent with --join", options.name);
+}
+
+void bootstrapping::begin_asking(instant now) {
+  shared_.emptiness.forget_answers();
+  first_round_ = shared_.memory.last_discovery_round + 1;
+  // A server that has just started answers only after its own first search, and a silent one prolongs each search.
+  gives_up_at_ = now + 4 * shared_.options.discovery_timeout;
+}
+
+void bootstrapping::observe(const self_description& other, instant now) {
+  if (!is_starting_master(other) || other.history.has_database()) return;
+  if (std::tie(shared_.options.name, shared_.incarnation) < std::tie(other.name, other.incarnation)) {
+    return begin_asking(now);
+  }
+  withdraw(fail(errc::conflict, "server '{}' is already bootstrapping the grid", other.name));
+}
+
+void bootstrapping::handle_message(peer_id from, message& received, instant now) {
+  if (const auto* answer = std::get_if<description>(&received)) search_.handle_description(from, *answer, now);
+  role_state::handle_message(from, received, now);
+}
+
+void bootstrapping::advance(instant now) {
+  if (const auto allowed = check_bootstrap(shared_, arbiter_, now); !allowed) return withdraw(allowed);
+  if (now < next_deadline()) return;
+  if (!search_.is_running()) return search_.begin(shared_, now, shared_.options.discovery_timeout);
+  search_.cancel();
+  next_search_at_ = now + shared_.options.retry_delay_min;
+  const auto silent = shared_.emptiness.silent_locators(now);
+  if (!counts_round(shared_.memory.last_discovery_round) || (!silent.empty() && now < gives_up_at_)) return;
+  if (!silent.empty() && !is_forced_) {
+    if (const auto accepted = shared_.contacts.check_locators(); !accepted) return withdraw(accepted);
+    return withdraw(fail(errc::conflict,
+                         "no server answers at `{}`; start all servers of --join, or use --force if you are sure that "
+                         "none of them has data",
+                         fmt::join(silent, "` or `")));
+  }
+  // The new master reports these replicas as missing until they follow it.
+  for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+  leave(to::starting{.as = to::starting::cause::appointment});
+}
+
+void bootstrapping::withdraw(const result<void>& reason) {
+  shared_.operation.finish(reason);
+  leave(to::starting{});
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "muster/grid/replication/states/state.hpp"
+
+namespace muster::replication {
+
+/// Fails if not even `muster bootstrap --force` would create a grid on this replica.
+[[nodiscard]] result<void> check_bootstrap(const shared_state& shared, const record_watch& arbiter, instant now);
+
+/// An empty replica without an arbiter makes sure that it may create a grid. It is a *candidate*, which others see as a
+/// starting master without a database.
+///
+/// It becomes a candidate before it asks. In the other order, A and B could both ask, both hear that the other is an
+/// empty slave, and both create a grid. This way at least one of them sees the other, and the one with the later name
+/// withdraws. The other one asks again, until all have answered that they are empty slaves.
+class bootstrapping final : public role_state {
+ public:
+  bootstrapping(const replica_parts& parts, to::bootstrapping entry) : role_state{parts}, is_forced_{entry.force} {}
+
+  void enter(instant now) override { begin_asking(now); }
+  void advance(instant now) override;
+  void handle_message(peer_id from, message& received, instant now) override;
+  void observe(const self_description& other, instant now) override;
+  void handle_discovery_complete(std::uint64_t round) override { search_.handle_complete(round); }
+  /// The answers to searches from before the candidacy prove nothing.
+  [[nodiscard]] bool counts_round(std::uint64_t round) const noexcept { return round >= first_round_; }
+
+  [[nodiscard]] instant next_deadline() const override {
+    return search_.is_running() ? search_.deadline() : next_search_at_;
+  }
+  [[nodiscard]] replication::role role() const override { return role::master; }
+  [[nodiscard]] replication::phase phase() const override { return phase::asking; }
+
+ private:
+  /// Discards the answers so far.
+  void begin_asking(instant now);
+  void withdraw(const result<void>& reason);
+
+  const bool is_forced_;
+  discovery search_;
+  std::uint64_t first_round_{0};
+  instant next_search_at_{};
+  instant gives_up_at_{};  ///< on the replicas that are silent
+};
+
+}  // namespace muster::replication

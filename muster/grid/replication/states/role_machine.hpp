@@ -1,0 +1,54 @@
+#pragma once
+
+#include <optional>
+#include <variant>
+
+#include "muster/grid/replication/states/bootstrapping.hpp"
+#include "muster/grid/replication/states/copying.hpp"
+#include "muster/grid/replication/states/deposed.hpp"
+#include "muster/grid/replication/states/following.hpp"
+#include "muster/grid/replication/states/leading.hpp"
+#include "muster/grid/replication/states/starting.hpp"
+
+namespace muster::replication {
+
+/// Holds the one state of a replica. README.md has the diagram. Only `become` replaces the state.
+class role_machine final : public state_view {
+ public:
+  explicit role_machine(const replica_parts& parts);
+
+  /// No write may be pending, because its outcome would reach a state that has not begun it.
+  void become(transition next, instant now);
+  /// Makes the transitions that the states ask for, as far as no write is pending. Returns whether there was one.
+  bool settle(instant now);
+  /// Ends all sessions at once, and enters the state `halted` when no write is pending.
+  void halt(to::halted end, refusal reason, const error& cause, instant now);
+
+  /// The receiver of inputs. While a transition waits for a write, that is a state which ignores them.
+  [[nodiscard]] role_state& active() noexcept { return is_leaving() ? ignorer_ : *current_; }
+  /// Null unless the replica is in this state, and is not leaving it.
+  template <typename State>
+  [[nodiscard]] State* in() noexcept {
+    return is_leaving() ? nullptr : std::get_if<State>(&state_);
+  }
+  /// The state that gets the outcome of the pending write.
+  [[nodiscard]] role_state& writer() noexcept { return *current_; }
+  [[nodiscard]] bool is_halted() const noexcept { return halt_ || std::holds_alternative<halted>(state_); }
+  /// Whether the replica may `become` another state now, to copy a database.
+  [[nodiscard]] bool is_idle() { return active().is_idle() && !parts_.shared.is_writing(); }
+
+  [[nodiscard]] replication::role role() const override { return current_->role(); }
+  [[nodiscard]] replication::phase phase() const override { return halt_ ? halt_->phase : current_->phase(); }
+  [[nodiscard]] std::optional<replication::condition> condition() const override { return current_->condition(); }
+
+ private:
+  [[nodiscard]] bool is_leaving() const noexcept { return halt_ || current_->requested_transition(); }
+
+  const replica_parts parts_;
+  std::variant<halted, starting, bootstrapping, following, leading, deposed, copying> state_;
+  role_state* current_;             ///< points into `state_`
+  std::optional<to::halted> halt_;  ///< takes precedence over the state's own transition
+  halted ignorer_{parts_, {}};
+};
+
+}  // namespace muster::replication
