@@ -230,6 +230,8 @@ void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entri
   out.master_term = shared_.history().terms.current();
   out.previous = slave.matched;
   if (entries.empty() && !slave.unanswered_heartbeat_at) slave.unanswered_heartbeat_at = now;
+  slave.last_sent_bytes = 0;
+  for (const auto& entry : entries) slave.last_sent_bytes += entry.change.size_bytes();
   out.entries = std::move(entries);
   out.acknowledged = shared_.history().acknowledged;
   out.active = slave.stage == session_stage::active;

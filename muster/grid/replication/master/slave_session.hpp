@@ -51,6 +51,7 @@ struct slave_session {
   /// When the oldest unanswered heartbeat was sent.
   std::optional<instant> unanswered_heartbeat_at;
   instant last_sent{};
+  std::size_t last_sent_bytes{0};  ///< of the changes in that message
   instant active_since{};
   /// The latest version of the master's list of serving replicas (`replica_set`) that the slave has acknowledged.
   std::uint64_t known_replica_set_version{0};
@@ -79,7 +80,7 @@ struct slave_session {
   [[nodiscard]] instant next_send(const options& options) const noexcept {
     if (stage == session_stage::copying) return snapshot->resend_due();
     if (!reads_log()) return instant_never;
-    return last_sent + (sent_through ? options.resend_interval : options.heartbeat_interval);
+    return last_sent + (sent_through ? resend_delay(options, last_sent_bytes) : options.heartbeat_interval);
   }
 
  private:

@@ -48,7 +48,8 @@ void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<m
 }
 
 instant snapshot_sender::resend_due() const noexcept {
-  return in_flight_.empty() ? instant_never : last_sent_ + options_.resend_interval;
+  return in_flight_.empty() ? instant_never
+                            : last_sent_ + resend_delay(options_, in_flight_.front().content.size_bytes());
 }
 
 }  // namespace muster::replication

@@ -14,6 +14,13 @@
 
 namespace muster::replication {
 
+/// When to repeat an unanswered message. A large one gets the time that it needs on a slow link. Otherwise its
+/// repetitions would fill that link, delay the answer further, and so cause more repetitions.
+[[nodiscard]] inline duration resend_delay(const options& settings, std::size_t message_bytes) noexcept {
+  constexpr std::size_t bytes_per_interval = std::size_t{16} * 1024;
+  return settings.resend_interval * static_cast<duration::rep>(1 + message_bytes / bytes_per_interval);
+}
+
 /// Sends one immutable state to one replica, in chunks. Only a few chunks are in flight at a time; an acknowledgement
 /// makes room for new ones. Chunks are kept only until they are acknowledged.
 class snapshot_sender {
