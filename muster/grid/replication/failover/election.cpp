@@ -12,7 +12,10 @@ election::election(shared_state& shared, record_watch& arbiter, follower& own_fo
       follower_{own_follower},
       backoff_end_{backoff_end},
       // A replica with data that starts at the same time can be found only when it serves.
-      bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {}
+      bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {
+  // For `detect_disk_rollback`. The wait is short, because the master may need this slave while the arbiter is down.
+  if (arbiter_.last_call() == 0) follower_.hold_search_until(now + shared_.options.discovery_timeout);
+}
 
 void election::begin_promotion() {
   call_before_promotion_ = arbiter_.last_call();
@@ -37,6 +40,7 @@ void election::advance(instant now) {
 std::optional<won_claim> election::handle_answer(record_watch::news news, instant now) {
   using enum record_watch::news;
   if (own_call_ != arbiter_.last_call()) return std::nullopt;
+  follower_.hold_search_until(instant::min());
   if (auto sent = std::exchange(claim_, std::nullopt)) {
     if (news == written) return won_claim{*std::move(sent), own_call_, arbiter_.called_at()};
     follower_.start(now);
@@ -45,9 +49,22 @@ std::optional<won_claim> election::handle_answer(record_watch::news news, instan
   if (news == failed) fail_promotion(arbiter_.last_failure());
   if (news == read) {
     partition_.handle_read(arbiter_.record(), arbiter_.called_at(), shared_.memory.last_contact, now);
+    detect_disk_rollback();
     consider_claim(now);
   }
   return std::nullopt;
+}
+
+// A disk that has returned from a snapshot gives up its id before it follows a master (rule 6). If it kept the id:
+// 1. It would catch up to the record's serial, but not yet to the changes that were acknowledged after that renewal.
+// 2. The master would die, and the record would vouch for this replica, which would take over without those changes.
+void election::detect_disk_rollback() {
+  const auto& record = arbiter_.record();
+  const bool has_shown_id = follower_.master_peer() || shared_.phase() == phase::opening;
+  if (has_shown_id || !check_record(record, shared_.history())) return;
+  if (record->lists({shared_.options.name, shared_.disk}) && shared_.history().last < record->acknowledged) {
+    shared_.disk = uuid::random(shared_.random);
+  }
 }
 
 bool election::has_stranded_quorum(instant now) const {

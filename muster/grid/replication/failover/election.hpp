@@ -34,6 +34,7 @@ class election {
   [[nodiscard]] bool is_partitioned() const noexcept { return is_partitioned_; }
 
  private:
+  void detect_disk_rollback();
   void consider_claim(instant now);
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
   void fail_promotion(error cause);

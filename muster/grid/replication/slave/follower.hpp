@@ -53,6 +53,8 @@ class follower {
   void observe(const self_description& other, instant now);
   /// Announces this replica's new endpoints.
   void announce_endpoints(instant now);
+  /// No search ends, and so no session opens, before this time.
+  void hold_search_until(instant end) noexcept { search_held_until_ = end; }
   void stop();
   /// Stops, because this replica wants to be the master. `start` resumes.
   void stand_for_master();
@@ -159,6 +161,7 @@ class follower {
   shared_state& shared_;
   stage stage_{stage::stopped};
   instant due_{};
+  instant search_held_until_{instant::min()};
   instant startup_deadline_{instant_never};
   bool has_found_master_{false};
   unsigned failures_{0};

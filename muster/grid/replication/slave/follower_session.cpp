@@ -294,7 +294,7 @@ void follower::handle_tick(instant now) {
     case stage::searching:
       // The store may still be writing changes of the previous master. Wait for that write, so that the history that
       // this replica reports to the next master includes these changes.
-      if (discovery_.is_over(now) && shared_.pending_write() != write_purpose::data) finish_search(now);
+      if (now >= stage_deadline()) finish_search(now);
       return;
     case stage::opening:
       if (now >= due_) back_off(now);
@@ -325,7 +325,8 @@ instant follower::stage_deadline() const {
     case stage::backing_off:
     case stage::opening: return due_;
     case stage::searching:
-      return shared_.pending_write() == write_purpose::data ? instant_never : discovery_.deadline();
+      return shared_.pending_write() == write_purpose::data ? instant_never
+                                                            : std::max(discovery_.deadline(), search_held_until_);
     case stage::following:
     case stage::receiving:
       if (shared_.pending_write() == write_purpose::data) return instant_never;
