@@ -65,6 +65,14 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
       !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
     return answer(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
   }
+  // The master would resign, and its successor could not store the new term.
+  const auto state = ports_.publisher.current();
+  const auto* const successor = state->replicas->find(name);
+  if (!force && state->is_writable() && successor != nullptr && successor->condition.has_failing_disk()) {
+    return answer(fail(errc::conflict,
+                       "'{}' stays a slave, because it could not store changes ({}); repair its disk, or use --force",
+                       name, successor->condition.disk_warning));
+  }
   if (!force && would_replace_master(name)) {
     if (const auto checked = check_against_nodes(); !checked) return answer(fail(checked.error()));
     if (ports_.strand.now() < nodes_arrive_at_) {
