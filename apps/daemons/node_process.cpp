@@ -101,9 +101,11 @@ result<void> node_process::check() {
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
     return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
   }
-  // If the certificate is unusable already, a reload loses nothing, and an upgrade must still be possible.
-  if (const auto status = certificate_.status();
-      !status.is_usable() && !os::own_program::has_parent_unusable_certificate()) {
+  // If the certificate is unusable already, a reload loses nothing, and an upgrade must still be possible. An
+  // older parent does not say, and expects this check only in a grid with roles.
+  const bool may_be_unusable =
+      os::own_program::has_parent_unusable_certificate().value_or(!ice::requires_roles(*communicator_));
+  if (const auto status = certificate_.status(); !status.is_usable() && !may_be_unusable) {
     return fail(error{errc::invalid_argument, status.message});
   }
   if (auto usable = check_ports(settings_, properties_); !usable) return usable;

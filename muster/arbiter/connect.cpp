@@ -72,9 +72,13 @@ class threaded_port final : public port {
     }
     auto outcome = failover_.call(next.wanted);
     const duration retry_after = failover_.take_retry_after();
-    if (outcome) {
+    // A caller reads after a failed write. If that read ended the backoff, failing writes would never slow down.
+    const bool is_write = next.wanted.replacement.has_value();
+    const bool has_failed = !outcome && outcome.error().code != errc::conflict;
+    const bool follows_failed_write = std::exchange(has_write_failed_, is_write && has_failed);
+    if (outcome && (is_write || !follows_failed_write)) {
       backoff_.handle_answer(next.called_at);
-    } else if (outcome.error().code != errc::conflict) {
+    } else if (has_failed) {
       backoff_.handle_failure(retry_after, os::now());
     }
     return outcome;
@@ -93,7 +97,8 @@ class threaded_port final : public port {
   const duration wait_max_;
   failover failover_;
   call_backoff backoff_;
-  std::mutex mutex_;  ///< guards `queue_` and `is_stopping_`
+  bool has_write_failed_{false};  ///< in the last call
+  std::mutex mutex_;              ///< guards `queue_` and `is_stopping_`
   std::condition_variable changed_;
   std::deque<queued_call> queue_;
   bool is_stopping_{false};

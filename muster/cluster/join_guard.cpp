@@ -40,20 +40,24 @@ void join_guard::handle_dialed(const std::string& address, const result<void>& o
   });
 }
 
+void join_guard::handle_accepted() {
+  state_.with([](state& known) { known.has_been_accepted = true; });
+}
+
 certificate_status join_guard::own_certificate() const {
   return state_.with([](const state& known) { return known.own; });
 }
 
 bool join_guard::may_form_cluster(instant now) const {
   return state_.with([&](const state& known) {
-    return now >= known.first_handshakes_end && known.own.is_usable() &&
+    return now >= known.first_handshakes_end && known.is_own_usable() &&
            std::ranges::all_of(known.rejections, [&](const auto& entry) { return entry.second.expires_at <= now; });
   });
 }
 
 std::string join_guard::obstacle(instant now) const {
   return state_.with([&](const state& known) -> std::string {
-    if (known.is_joining && !known.own.is_usable()) return "this node's certificate is unusable: " + known.own.message;
+    if (known.is_joining && !known.is_own_usable()) return "this node's certificate is unusable: " + known.own.message;
     for (const auto& [address, entry] : known.rejections) {
       if (entry.expires_at > now) return fmt::format("a node is running at '{}', but {}", address, entry.reason);
     }
@@ -63,9 +67,9 @@ std::string join_guard::obstacle(instant now) const {
 
 bool join_guard::must_appear_absent() const {
   return state_.with([](const state& known) {
-    // Two nodes can work together if each trusts only the other's CA. They must stay able to reach each other.
+    // Only a handshake can show whether the peers trust a chain that this node's own CAs do not.
     const bool may_be_accepted = known.own.found == certificate_status::verdict::untrusted && !known.has_met_rejection;
-    return known.is_joining && !known.own.is_usable() && !may_be_accepted;
+    return known.is_joining && !known.is_own_usable() && !may_be_accepted;
   });
 }
 

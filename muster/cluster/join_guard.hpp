@@ -30,6 +30,8 @@ class join_guard {
   /// The outcome of an attempt to connect. `permission_denied` means that one side has rejected the other's
   /// certificate, and `unavailable` that no process listens.
   void handle_dialed(const std::string& address, const result<void>& outcome, instant now);
+  /// Another node has sent a frame over TLS, so it accepts this node's certificate.
+  void handle_accepted();
 
   [[nodiscard]] certificate_status own_certificate() const;
   [[nodiscard]] bool may_form_cluster(instant now) const;
@@ -49,9 +51,15 @@ class join_guard {
     certificate_status own{};
     bool is_joining{true};
     bool has_met_rejection{false};
+    bool has_been_accepted{false};
     instant first_handshakes_end{};
     duration lifetime{rejection_lifetime};
     std::map<std::string, rejection> rejections{};  ///< by address; empty unless the node is joining
+
+    /// Two nodes can work together if each trusts only the other's CA.
+    [[nodiscard]] bool is_own_usable() const noexcept {
+      return own.is_usable() || (own.found == certificate_status::verdict::untrusted && has_been_accepted);
+    }
   };
 
   actor_kernel::guarded<state> state_;

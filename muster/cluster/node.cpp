@@ -232,6 +232,9 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
 
+  // A node with a fixed port may be the only seed of a running cluster, whose members could not reach it.
+  options.membership.may_form_cluster =
+      !state->join_guard || !options.may_be_seed || state->join_guard->own_certificate().is_usable();
   node_parts parts;
   parts.random = std::make_unique<prng>(dependencies.seed);
   auto core = node_core::make(options, state->address, dependencies.wall_clock_ms, *parts.random, system.now());

@@ -146,6 +146,8 @@ void node_actor::handle_urgent(context& self) {
 }
 
 void node_actor::handle(context& self, const node_input::membership_received& input) {
+  const bool is_from_peer = !input.authenticated_name.empty();
+  if (join_guard_ != nullptr && is_from_peer) join_guard_->handle_accepted();
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 

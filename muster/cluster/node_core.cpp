@@ -58,7 +58,8 @@ result<void> node_core::start(instant now) {
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
   out_.new_identity = self_;
-  if (options_.seeds.empty()) {  // the node may know its whole cluster before its first turn
+  // The node may know its whole cluster before its first turn.
+  if (options_.seeds.empty() && options_.membership.may_form_cluster) {
     gathering_.handle_joined(now);
     poll_gathering(now);
   }
@@ -78,6 +79,7 @@ result<void> node_core::start_participant(membership::incarnation incarnation, c
   options.may_be_seed = options_.may_be_seed;
   options.invited_by = invited_by;
   options.has_just_started = options.has_just_started && participant_ == nullptr;
+  options.may_form_cluster = options.may_form_cluster || participant_ != nullptr;
   if (participant_) options.former_size = participant_->status().size_to_remember;
   auto participant = membership::participant::make(std::move(options), random_, now);
   if (!participant) return fail(std::move(participant).error());

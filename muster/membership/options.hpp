@@ -106,7 +106,8 @@ struct options {
   /// If set, only these of `seeds` are the operator's. The others are addresses of members from before a rejoin, which
   /// another cluster may have taken since.
   std::optional<std::vector<std::string>> configured_seeds{};
-  bool may_be_seed{false};  ///< a running cluster may have this address as a seed; see `seed_wait`
+  bool may_be_seed{false};      ///< a running cluster may have this address as a seed; see `seed_wait`
+  bool may_form_cluster{true};  ///< until `participant::set_may_form_cluster` is called
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.

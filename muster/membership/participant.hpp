@@ -53,7 +53,7 @@ class participant {
   /// A process listens at `address`. A seed that is joining waits for its answer; see `options::silent_seed_timeout`.
   void handle_connection_accepted(std::string_view address, instant now);
   /// While this is false, a joining participant keeps calling its seeds, and joins only a process that answers. It
-  /// neither starts a cluster alone, nor lets another process join it. It is true at first.
+  /// neither starts a cluster alone, nor lets another process join it.
   void set_may_form_cluster(bool is_allowed) noexcept;
   /// Leaves gracefully: notifies other members, then reports `ready::left` within `options::leave_timeout`.
   void handle_leave(instant now);

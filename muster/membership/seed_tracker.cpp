@@ -58,7 +58,7 @@ seed_tracker::join_round seed_tracker::next_join_round(instant now) {
   // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
   const bool has_silent_seed = !silent_seeds_.addresses.empty() && now < silent_seeds_.awaited_until;
   const bool awaits_seed = may_start_cluster && (has_silent_seed || !may_form_cluster_);
-  round.starts_cluster = !has_asked_seed || (may_start_cluster && !is_first_round && !awaits_seed);
+  round.starts_cluster = has_asked_seed ? may_start_cluster && !is_first_round && !awaits_seed : may_form_cluster_;
   if (round.starts_cluster) return round;
   next_join_ = now + jittered(random_, join_retry_.delay);
   if (!awaits_seed) join_retry_.delay = std::min(options_.join_retry_max, 2 * join_retry_.delay);

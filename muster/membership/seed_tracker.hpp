@@ -126,7 +126,7 @@ class seed_tracker {
   std::vector<seed> seeds_;
   join_retry join_retry_;
   silent_seeds silent_seeds_;
-  bool may_form_cluster_{true};
+  bool may_form_cluster_{options_.may_form_cluster};
   seed_wait seed_wait_;
   lost_seeds lost_seeds_{table_};
   std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;

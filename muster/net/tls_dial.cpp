@@ -23,7 +23,8 @@ struct running_dials {
 };
 
 running_dials& dials_of_process() {
-  static running_dials all;
+  // It is never destroyed, because a static actor system may still dial while the process exits.
+  static running_dials& all = *new running_dials;
   return all;
 }
 

@@ -95,6 +95,16 @@ class JoiningTest(Seeds):
         self.ca.issue("b")
         wait_all_reachable(self.a, self.b)
 
+    def test_the_only_seed_forms_no_cluster_until_its_expired_certificate_is_renewed(self):
+        self.seeds = []
+        self.assert_blocked([self.start(self.a, ends=-1)], "has expired")
+        self.ca.issue("a")
+        wait_until(lambda: self.page(self.a, "/ready") == "ready\n", "the seed is ready")
+
+    def test_two_seeds_that_each_trust_only_the_others_ca_still_form_a_cluster(self):
+        self.ca.add("other", "other")
+        wait_all_reachable(self.start(self.a, trusted=["other"]), self.start(self.b, issuer="other"))
+
     def test_a_seed_without_tls_counts_as_absent(self):
         self.enterContext(Cluster()).add("plain", port=self.a.port).start()
         self.assertNotIn("join_blocked", self.start(self.b, wait=True).errors())

@@ -93,7 +93,10 @@ std::optional<std::set<std::uint16_t>> own_program::ports_of_parent() {
   return std::set<std::uint16_t>{std::istream_iterator<std::uint16_t>{words}, std::istream_iterator<std::uint16_t>{}};
 }
 
-bool own_program::has_parent_unusable_certificate() { return std::getenv(certificate_variable) != nullptr; }
+std::optional<bool> own_program::has_parent_unusable_certificate() {
+  const char* text = std::getenv(certificate_variable);
+  return text != nullptr ? std::optional{*text == '1'} : std::nullopt;
+}
 
 result<std::string> own_program::ask(question asked, bool has_unusable_certificate) const {
   std::array<int, 2> ends{};
@@ -112,7 +115,7 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
   auto variables = variables_;
   variables.push_back(std::string{trial_variable} + "=1");
   variables.push_back(fmt::format("{}={}", ports_variable, fmt::join(own_listening_ports(), " ")));
-  if (has_unusable_certificate) variables.push_back(std::string{certificate_variable} + "=1");
+  variables.push_back(fmt::format("{}={:d}", certificate_variable, has_unusable_certificate));
   pid_t child = 0;
   const int failure = ::posix_spawn(&child, path_.c_str(), &actions, nullptr, to_pointers(arguments).data(),
                                     to_pointers(variables).data());

@@ -30,8 +30,8 @@ class own_program {
   /// On trial: the TCP ports on which the asking process listens. A process of release 0.4.0 does not say.
   [[nodiscard]] static std::optional<std::set<std::uint16_t>> ports_of_parent();
 
-  /// On trial: whether the asking process has said that its own certificate is unusable.
-  [[nodiscard]] static bool has_parent_unusable_certificate();
+  /// On trial: whether the asking process has an unusable certificate. A process before release 0.8.0 does not say.
+  [[nodiscard]] static std::optional<bool> has_parent_unusable_certificate();
 
   enum class question : std::uint8_t {
     version,

@@ -162,7 +162,8 @@ void role_keeper::hand_over(int attempts, done answer) {
     const auto successor = std::ranges::find_if(
         record->slaves, [&](const auto& slave) { return replica.slave_peer(slave.name).has_value(); });
     if (successor == record->slaves.end()) return answer({});
-    ports_.driver.promote(successor->name, /*force=*/false, [this, attempts, answer](const auto& outcome) {
+    // At a master, force only overrides open orders to rejoin, which would end with this process anyway.
+    ports_.driver.promote(successor->name, /*force=*/true, [this, attempts, answer](const auto& outcome) {
       if (outcome) return answer({});
       const bool tries_again = attempts > 1 && ports_.driver.replica().accepts_changes();
       tries_again ? hand_over(attempts - 1, answer) : answer(fail(outcome.error()));

@@ -74,7 +74,7 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
     if (!accepted) return fail(accepted.error());
   }
   grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
-  next.is_paused = slave.record ? slave.record->is_paused : slave.was_paused;
+  next.is_paused = slave.was_paused || (slave.record && slave.record->is_paused);
   // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
   if (slave.reason == election_reason::none) return claim{next, "the master adopts the arbiter"};
   const auto highest =
