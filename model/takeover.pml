@@ -1,7 +1,7 @@
 /* A model of automatic failover, for the model checker Spin. README.md explains how to run it.
  * docs/internals/protocols/takeover.md has the numbered rules, and says what the model leaves out.
  *
- * A replica is identified by its disk. Disks 0 to 2 start in sync, with 0 as master. Disk 3 replaces a wiped disk.
+ * A replica is identified by its disk. Disks 0 to 2 start in sync, with 0 as master. Disk 3 is a disk's new id.
  * Each d_step is one atomic step, which may happen whenever its first expression is true. There is no clock, so any
  * timeout may expire at any moment.
  *
@@ -56,8 +56,9 @@
 #define rule5_new_disk_id             9
 #define rule5_start_as_slave         10
 #define rule6_compare_serial         11
-#define rule7_await_acknowledgements 12
-#define rule7_roll_call              13
+#define rule6_new_disk_id            12
+#define rule7_await_acknowledgements 13
+#define rule7_leadership_check       14
 #ifndef DROP
 #define DROP nothing
 #endif
@@ -85,7 +86,7 @@
 #define SLAVE    0
 #define CLAIMANT 1 /* The arbiter has applied its claim, and the reply is in flight. */
 #define MASTER   2
-#define ABSENT   3 /* The disk is wiped, or not in use yet. */
+#define ABSENT   3 /* The disk's id is given up, or not in use yet. */
 
 typedef Replica {
   unsigned log : 3;          /* Only the log and the term survive a restart. */
@@ -114,7 +115,8 @@ unsigned holder : 2;
 unsigned promised : 3;                /* the changes that any master has acknowledged to a caller */
 unsigned change_count : 2;
 unsigned stale_master : 3 = NO_DISK;  /* a master that got a request while it lacked a promised change */
-unsigned roll_call_answers : 4;       /* the slaves that have answered that master since then */
+unsigned check_answers : 4;           /* the slaves that have answered that master since then */
+unsigned restored : 3 = NO_DISK;      /* a disk that has returned from a snapshot, and has not read the record yet */
 bit has_had_fault;
 
 #define IS_HOLDER(m) (r[m].role == MASTER && holder == m && record_term == r[m].term)
@@ -187,14 +189,14 @@ inline store_change(m) {
 /* Slave s answers a message from master m, which is a heartbeat or carries the next change. If the logs have diverged,
  * a slave gets the master's whole database instead. */
 inline follow(s, m, carries_change) {
-  d_step { MAY_FOLLOW(s, m) ->
+  d_step { MAY_FOLLOW(s, m) && restored != s ->
     if
     :: SUBSET(r[s].log, r[m].log) -> r[s].log = r[s].log | (carries_change -> FIRST(r[m].log & ~r[s].log) : 0)
     :: else -> r[s].log = r[m].log
     fi;
     r[s].term = MAX(r[s].term, r[m].term);
     r[m].matched[s] = SIZE(r[s].log);
-    if :: stale_master == m -> roll_call_answers = roll_call_answers | ONLY(s) :: else fi;
+    if :: stale_master == m -> check_answers = check_answers | ONLY(s) :: else fi;
     printf("- %d follows %d up to serial %d\n", s, m, SIZE(r[s].log))
   }
 }
@@ -280,7 +282,7 @@ inline time_out(m) {
 
 inline lose_memory(x) {
   abandon_call(x);
-  if :: stale_master == x -> stale_master = NO_DISK; roll_call_answers = 0 :: else fi;
+  if :: stale_master == x -> stale_master = NO_DISK; check_answers = 0 :: else fi;
   if :: OBEYS(rule5_start_as_slave) || r[x].role != MASTER -> r[x].role = SLAVE :: else fi;
   r[x].claimed_term = 0; r[x].awaited = 0; r[x].inherited = 0; r[x].acknowledged = 0;
   r[x].matched[0] = 0; r[x].matched[1] = 0; r[x].matched[2] = 0; r[x].matched[3] = 0
@@ -312,7 +314,22 @@ inline restore_snapshot(x) {
     printf("- %d returns from a snapshot\n", x);
     has_had_fault = true;
     lose_memory(x);
-    r[x].log = 0; r[x].term = 1
+    r[x].log = 0; r[x].term = 1;
+    if :: OBEYS(rule6_new_disk_id) -> restored = x :: else fi
+  }
+}
+
+/* Each replica does this before it follows a master, but it matters only after a snapshot. */
+inline read_record_at_start(x) {
+  d_step { restored == x ->
+    restored = NO_DISK;
+    if
+    :: SIZE(r[x].log) < record.serial ->
+       printf("- %d reads the record, and continues as %d\n", x, SPARE);
+       r[SPARE].role = SLAVE; r[SPARE].log = r[x].log; r[SPARE].term = r[x].term;
+       r[x].role = ABSENT; r[x].log = 0; r[x].term = 0
+    :: else -> printf("- %d reads the record, and keeps its id\n", x)
+    fi
   }
 }
 
@@ -326,17 +343,17 @@ inline answer_early(m) {
   }
 }
 
-/* The model tracks only a request that must never be answered. A later renewal cannot end this roll call: by the
- * invariant, a master that lacks a promised change is not the holder. */
-inline begin_stale_roll_call(m) {
+/* The model tracks only a request that must never be answered. A later renewal cannot end this leadership check:
+ * by the invariant, a master that lacks a promised change is not the holder. */
+inline begin_stale_leadership_check(m) {
   d_step { r[m].role == MASTER && stale_master == NO_DISK && !SUBSET(promised, r[m].log) ->
     printf("- %d gets a request while it lacks an acknowledged change\n", m);
     stale_master = m
   }
 }
 
-inline end_stale_roll_call(m) {
-  d_step { stale_master == m && (SUBSET(r[m].awaited, roll_call_answers) || !OBEYS(rule7_roll_call)) ->
+inline end_stale_leadership_check(m) {
+  d_step { stale_master == m && (SUBSET(r[m].awaited, check_answers) || !OBEYS(rule7_leadership_check)) ->
     printf("- %d answers the request\n", m);
     REQUIRE(fresh_answers, false)
   }
@@ -361,9 +378,10 @@ proctype replica(byte self, a, b, c) {
   :: restart(self)
   :: wipe_disk(self)
   :: restore_snapshot(self)
+  :: read_record_at_start(self)
   :: answer_early(self)
-  :: begin_stale_roll_call(self)
-  :: end_stale_roll_call(self)
+  :: begin_stale_leadership_check(self)
+  :: end_stale_leadership_check(self)
   od
 }
 
