@@ -13,6 +13,9 @@ class Links:
 
     def __init__(self):
         self._isolated = None
+        self._marker = None
+        self._resets = 0
+        self.has_stalled = False
         self._changed = threading.Condition()
         self._listeners = []
 
@@ -28,8 +31,18 @@ class Links:
             self._isolated = host
             self._changed.notify_all()
 
+    def stall_at(self, marker):
+        """Holds a connection's data back from the first read that contains these bytes, and then sets `has_stalled`."""
+        self._marker = marker
+
     def heal(self):
+        self._marker = None
         self.cut(None)
+
+    def reset(self):
+        """Heals, but the existing connections close instead of delivering any more data."""
+        self._resets += 1
+        self.heal()
 
     def __enter__(self):
         return self
@@ -53,15 +66,21 @@ class Links:
             answers.join()
 
     def _forward(self, source, target, hosts):
+        resets = self._resets
         with contextlib.suppress(OSError):
             target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while data := source.recv(65536):
-                self._wait_connected(hosts)
+                self._wait_connected(hosts, data)
+                if self._resets != resets:
+                    break
                 target.sendall(data)
         self._wait_connected(hosts)
         with contextlib.suppress(OSError):
             target.shutdown(socket.SHUT_WR)
 
-    def _wait_connected(self, hosts):
+    def _wait_connected(self, hosts, data=b""):
         with self._changed:
+            while (marker := self._marker) and marker in data:
+                self.has_stalled = True
+                self._changed.wait()
             self._changed.wait_for(lambda: self._isolated not in hosts)

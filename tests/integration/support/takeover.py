@@ -26,6 +26,8 @@ PATIENT = {f"Muster.Registry.{name}Timeout": 30_000
            for name in ("Takeover", "Replication", "MasterSilence", "Arbiter.")}
 # Trouble with the arbiter shows soon, but a slow slave stays in sync.
 PATIENT_WITH_PEERS = PATIENT | {"Muster.Registry.TakeoverTimeout": TIMEOUT_MS}
+# For tests that wait for a renewal of the record, which then comes once a second.
+RENEWING = PATIENT | {"Muster.Registry.TakeoverTimeout": 5000}
 ONE_SLAVE = {"Muster.Registry.MinActiveSlaves": 1}
 
 
@@ -150,9 +152,9 @@ class TakeoverTest(ServiceTest):
 class PartitionedTakeoverTest(TakeoverTest):
     """`peers` and `arbiter` can cut a replica's ways to the other replicas and to etcd."""
 
-    def found(self, properties):
+    def found(self, properties, names="abc"):
         self.peers, self.arbiter = self.enterContext(Links()), self.enterContext(Links())
-        for number, replica in enumerate(self.add_replicas(properties), 2):
+        for number, replica in enumerate(self.add_replicas(properties, names), 2):
             replica.host = f"127.0.0.{number}"
             peer_port = self.peers.add(replica.host, replica.internal_port)
             arbiter_port = self.arbiter.add(replica.host, self.etcd.members[0].port)
