@@ -95,8 +95,8 @@ class CompanyCA:
         # Before OpenSSL 3.4, only `openssl ca` takes a start date.
         (self.directory / "ca.conf").write_text(
             f"[ca]\ndefault_ca=ours\n[ours]\ndatabase={directory}/index\nserial={directory}/serial\n"
-            f"new_certs_dir={directory}\nunique_subject=no\ndefault_md=sha256\ncopy_extensions=copy\npreserve=yes\n"
-            "policy=names\n[names]\ncommonName=supplied\n")
+            f"new_certs_dir={directory}\nunique_subject=no\ndefault_md=sha256\ncopy_extensions=copy\n"
+            "policy=names\n[names]\norganizationName=optional\norganizationalUnitName=optional\ncommonName=supplied\n")
         self.add("root", "root", ends=3650)
 
     def sign(self, request, certificate, issuer, begins=-400, ends=365):

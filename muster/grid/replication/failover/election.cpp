@@ -60,11 +60,9 @@ std::optional<won_claim> election::handle_answer(record_watch::news news, instan
 // 2. The master would die, and the record would vouch for this replica, which would take over without those changes.
 void election::detect_disk_rollback() {
   const auto& record = arbiter_.record();
-  const bool has_shown_id = follower_.master_peer() || shared_.phase() == phase::opening;
-  if (has_shown_id || !check_record(record, shared_.history())) return;
-  if (record->lists({shared_.options.name, shared_.disk}) && shared_.history().last < record->acknowledged) {
-    shared_.disk = uuid::random(shared_.random);
-  }
+  // It need not be listed now, because a renewal that lists it may still be in flight.
+  if (follower_.has_asked_for_session() || !check_record(record, shared_.history())) return;
+  if (shared_.history().last < record->acknowledged) shared_.disk = uuid::random(shared_.random);
 }
 
 bool election::has_stranded_quorum(instant now) const {

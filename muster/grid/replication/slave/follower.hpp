@@ -61,6 +61,8 @@ class follower {
   /// Continues with work that had to wait while the store was busy with another write.
   void resume_writes(instant now);
 
+  /// A master may then know this replica by its current disk id.
+  [[nodiscard]] bool has_asked_for_session() const noexcept { return session_ || stage_ == stage::opening; }
   [[nodiscard]] phase current_phase() const noexcept;
   /// Why this slave follows no master, if an operator must act.
   [[nodiscard]] const std::optional<condition>& obstacle() const noexcept { return obstacle_; }
