@@ -72,6 +72,10 @@ class CompanyCATest(test_agent.AgentTest):
         foreign = CompanyCA(self.folder / "foreign").issue("x", chain=["root"])
         self.assertFalse(self.admits_at_server_endpoints(server, foreign))
 
+    def test_an_equals_sign_in_a_subject_does_not_hang_the_connection(self):
+        server = self.start_alone("a", units="/O=Example, Inc./OU=team=core/OU=server").wait_joined()
+        self.assertTrue(self.admits_at_server_endpoints(server, self.ca.issue("x", "/OU=team=core/OU=agent")))
+
     def test_the_operators_own_rules_stay(self):
         server = self.grid.add_server("a", "--tls", self.ca.issue("a"), IceSSL__VerifyDepthMax=3,
                                       IceSSL__TrustOnly__Server__IceGrid__Registry__Server="CN=x").start()

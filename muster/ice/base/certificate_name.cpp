@@ -11,6 +11,7 @@
 
 #include "muster/base/ascii.hpp"
 #include "muster/base/trim.hpp"
+#include "muster/ice/base/certificate_subject.hpp"
 
 namespace muster::ice {
 namespace {
@@ -113,7 +114,7 @@ result<void> check_role(const Ice::ConnectionPtr& connection, peer_kind kind,
   const auto certificate = received_certificate(connection);
   if (!certificate) return refuse(certificate.error().message);
   if (!is_verified(connection)) return refuse("the peer's certificate is not verified; check IceSSL.VerifyPeer");
-  const auto subject = static_cast<std::string>((*certificate)->getSubjectDN());
+  const auto subject = subject_text(**certificate);
   const auto name = common_name_of(subject);
   const auto units = attribute_values_of(subject, "ou");
   if (std::ranges::count(units, "server") == 0) {
@@ -140,7 +141,7 @@ result<IceSSL::CertificatePtr> received_certificate(const Ice::ConnectionPtr& co
 result<std::string> peer_common_name(const Ice::ConnectionPtr& connection) {
   const auto certificate = received_certificate(connection);
   if (!certificate) return fail(certificate.error());
-  auto name = common_name_of(static_cast<std::string>((*certificate)->getSubjectDN()));
+  auto name = common_name_of(subject_text(**certificate));
   if (name.empty()) return fail(errc::permission_denied, "the peer's certificate has no CN");
   return name;
 }

@@ -10,6 +10,7 @@
 #include "muster/base/trim.hpp"
 #include "muster/config/certificate_chain.hpp"
 #include "muster/ice/base/certificate_name.hpp"
+#include "muster/ice/base/certificate_subject.hpp"
 
 namespace muster::ice {
 namespace {
@@ -61,7 +62,7 @@ void require_role_at(const Ice::CommunicatorPtr& communicator, std::string adapt
   tls->setCertificateVerifier([adapter = std::move(adapter)](const std::shared_ptr<IceSSL::ConnectionInfo>& peer) {
     if (!peer->incoming || peer->adapterName != adapter) return true;
     if (!peer->verified || peer->certs.empty()) return false;
-    const auto units = attribute_values_of(static_cast<std::string>(peer->certs.front()->getSubjectDN()), "ou");
+    const auto units = attribute_values_of(subject_text(*peer->certs.front()), "ou");
     return std::ranges::count(units, "server") != 0 || std::ranges::count(units, "agent") != 0;
   });
 }

@@ -6,6 +6,7 @@
 #include <IceSSL/IceSSL.h>
 
 #include "muster/ice/base/certificate_name.hpp"
+#include "muster/ice/base/certificate_subject.hpp"
 
 namespace muster::ice {
 namespace {
@@ -24,7 +25,7 @@ result<std::string> node_name_in_certificate(const Ice::ConnectionPtr& connectio
       return value.substr(uri_scheme.size());
     }
   }
-  auto name = common_name_of(static_cast<std::string>(certificate.getSubjectDN()));
+  auto name = common_name_of(subject_text(certificate));
   if (name.empty()) {
     return fail(errc::permission_denied,
                 "the peer's certificate names no node: it has neither an alternative name 'URI:muster:NAME' nor a CN");

@@ -3,6 +3,7 @@
 #include <Ice/Ice.h>
 
 #include "muster/ice/base/certificate_name.hpp"
+#include "muster/ice/base/certificate_subject.hpp"
 #include "muster/ice/base/remote_address.hpp"
 
 namespace muster::ice {
@@ -15,7 +16,7 @@ void login_guard::note(const Ice::ConnectionPtr& connection) {
   if (is_told_ || !connection) return;
   const auto certificate = received_certificate(connection);
   if (!certificate) return;
-  for (const auto& unit : attribute_values_of(static_cast<std::string>((*certificate)->getSubjectDN()), "ou")) {
+  for (const auto& unit : attribute_values_of(subject_text(**certificate), "ou")) {
     has_roles_ |= unit == "server" || unit == "agent";
   }
 }
