@@ -170,7 +170,7 @@ TEST_F(a_database_copy, searches_three_times_for_a_source_that_it_knows_only_by_
   begin();
   copy.emplace(*shared, "absent", now);
   while (!copy->outcome()) copy->advance(copy->next_deadline());
-  EXPECT_EQ(shared->last_discovery_round, 3U);
+  EXPECT_EQ(shared->memory.last_discovery_round, 3U);
   expect_failure("no replica named 'absent' answers");
 }
 
@@ -187,7 +187,7 @@ TEST_F(a_database_copy, asks_again_only_if_the_source_refuses_because_it_is_not_
   begin();
   copy.emplace(*shared, "source", now);
   const auto find_source = [this] {
-    copy->handle_description(source, {shared->last_discovery_round, session.from}, now);
+    copy->handle_description(source, {shared->memory.last_discovery_round, session.from}, now);
     copy->advance(copy->next_deadline());
     return std::get<open>(shared->effects.messages.back().content).attempt;
   };
