@@ -8,7 +8,6 @@ import signal
 import ssl
 import stat
 import subprocess
-import tempfile
 import time
 import unittest
 import urllib.parse
@@ -160,8 +159,10 @@ class OptionsTest(AgentTest):
 
 class DevTest(AgentTest):
     def start_dev(self):
-        self.temporary = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.temporary.chmod(0o755)
+        self.temporary = self.folder / "tmp"  # the grid removes it, after it has stopped the agent
+        self.temporary.mkdir()
+        for directory in (self.folder, self.temporary):
+            directory.chmod(0o755)
         return self.grid.add_agent("dev", "--dev").start(env={"TMPDIR": str(self.temporary)})
 
     def test_it_runs_programs_and_leaves_nothing_behind(self):
