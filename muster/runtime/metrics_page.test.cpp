@@ -12,6 +12,7 @@
 #include "muster/placement/entities.hpp"
 #include "muster/runtime/node.hpp"
 #include "muster/runtime/programs.test.hpp"
+#include "tests/support/certificate_authority.hpp"
 
 namespace muster::cluster::testing {
 namespace {
@@ -37,7 +38,8 @@ labels_by_metric metrics_in(std::istream& text, const std::regex& metric, const 
 }
 
 TEST(metrics_page, has_each_metric_with_its_labels_and_nothing_else) {
-  const muster::node program{{}, {.log = nullptr}};
+  tests::certificate_authority authority{"ours"};  // some metrics exist only with TLS
+  const muster::node program{{.properties = authority.issue("/CN=a")}, {.log = nullptr}};
   const entities<counted_item> carts{program.system(), program.cluster(), "cart"};
   ASSERT_TRUE(eventually([&] { return program.cluster()->metrics().find("name=\"cart\"") != std::string::npos; }));
   // The page has one row for all samples of a histogram.

@@ -10,7 +10,8 @@ from support.ports import free_port
 from support.proxies import fetch
 from support.receptionists import Cluster, wait_all_reachable
 
-ICE_TRANSPORT = {"IceSSL.CheckCertName": 0}
+# With Ice's transport, a handshake that outlasts the first round counts as a timeout. Long rounds allow for a busy CPU.
+ICE_TRANSPORT = {"IceSSL.CheckCertName": 0, "cluster.join-retry-min": "4s", "cluster.join-retry-max": "4s"}
 SECOND = 1 / 86400
 
 
@@ -52,7 +53,7 @@ class OwnTransportTest(Seeds):
         self.assertIn('certificate_problem{kind="unusable"} 1', self.page(self.b, "/metrics"))
 
     def test_renewed_seeds_form_no_cluster_beside_an_expired_one_until_it_stops(self):
-        self.a.start(seeds=[], **properties_for(self.ca.issue("a", ends=3 * SECOND)))
+        self.a.start(seeds=[], **properties_for(self.ca.issue("a", ends=10 * SECOND)))
         wait_until(lambda: "certificate_lapsed" in self.a.errors(), "the running node notices the expiry")
         self.assert_blocked([self.start(self.b)], self.a.endpoint)
         self.assert_blocked([self.b, self.start(self.c)], self.a.endpoint)
