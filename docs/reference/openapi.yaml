@@ -991,6 +991,10 @@ components:
         rollout: {oneOf: [{$ref: "#/components/schemas/Rollout"}, {type: "null"}]}
         problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
         descriptor: {type: object}
+        rollout_target:
+          type: [object, "null"]
+          description: What the running update or rollback deploys; only `admin` gets it
+          properties: {id: {type: string}, delay: {type: string}, stable: {type: string}, descriptor: {type: object}}
         tag: {type: string, description: "Each change of the descriptor replaces it"}
     Version:
       type: object

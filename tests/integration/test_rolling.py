@@ -168,6 +168,14 @@ class RollingTest(OperatorTest):
         self.assertEqual(self.ask("group"), "a")
         self.assertIn("restored; but with it, server 'b'", self.muster("app", "undo", "app", status=1))
 
+    def test_a_retried_sync_does_not_fail_while_its_own_rollout_runs(self):
+        self.hold_at_b().process.kill()
+        retry = self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING)
+        retry.wait_line("following that rollout", in_errors=True)
+        self.grid.open_gate("b")
+        self.assertEqual((retry.wait_end(), self.versions()), (0, dict.fromkeys("abc", "2")))
+        self.assertIn("application 'app' updated", retry.lines)
+
     def test_the_master_goes_on_without_the_command(self):
         self.hold_at_b().process.kill()
         self.assertIn("unfinished rollout", self.update(self.file("3"), *ROLLING, status=1))

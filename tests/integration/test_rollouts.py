@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from support.grid import PATIENCE_S, wait_until
+from support.program import Program
 from support.run_test import RunTest
 from support.services import wait_equal
 
@@ -66,6 +67,31 @@ class MasterTest(RolloutTest):
         self.muster("app", "undo", "web")
         self.assertEqual(self.variables(), ["V=1"])
         self.assertIn("no unfinished rollout", self.muster("app", "undo", "web", status=1))
+
+    def retry(self, *words):
+        """Kills a command during its rollout, and starts it again."""
+        self.hold(*words).kill()
+        retry = self.enterContext(Program(*self.command(*words)))
+        retry.wait_line("following that rollout", in_errors=True)
+        return retry
+
+    def test_a_retried_deployment_does_not_fail_while_its_own_rollout_runs(self):
+        for words in (self.update, (*self.update, "--env", "V=3", "--start-first"), ("run", "web", "--copies", 3)):
+            count = len(self.rollouts())
+            retry = self.retry(*words)
+            for other in ((*self.update, "--env", "V=other"), (*words, "--stable", "1s")):
+                self.assertIn("unfinished rollout", self.muster(*other, status=1))
+            self.gate.unlink()
+            self.assertEqual(retry.wait_end(), 0, retry.errors)
+            retry.wait_line(r"(\d) of \1 passing")
+            self.assertEqual(self.rollouts()[count:], [("update", "complete")])
+
+    def test_a_retried_deployment_fails_with_its_rollout(self):
+        retry = self.retry(*self.update, "--start-first")
+        self.assertNotIn("rollout_target", self.agent.api().get("/applications/web"), "it may contain secrets")
+        self.muster("app", "undo", "web")
+        self.assertEqual(retry.wait_end(), 1)
+        self.assertIn("the rollout has failed", retry.errors[-1])
 
     def test_the_stop_of_the_masters_own_programs_does_not_fail_a_rollback(self):
         self.muster(*self.update)

@@ -17,6 +17,7 @@
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
@@ -136,13 +137,26 @@ void report_if_unconfirmed(const grid_connection& grid, report& out) {
                  "that may be wrong, so try again: " + operate::field(json::parse(answer->body, damage), "error")});
 }
 
+/// The id of a running rollout that makes exactly this change, or an empty string.
+std::string find_same_rollout(const config::app_command_line& line, const valid_file& file,
+                              const grid_connection& grid) {
+  const auto application = grid.call_route("GET", {"applications", file.application->name});
+  const auto target = application ? operate::rollout_target_of(*application) : std::nullopt;
+  catalog::update_strategy wanted;
+  wanted.delay = parse_duration(line.delay).value_or(wanted.delay);
+  wanted.stable_time = parse_duration(line.stable_time).value_or(wanted.stable_time);
+  if (!target || !target->has_timing_of(wanted)) return {};
+  return target->descriptor.as_object() == api::application_json(*file.application, file.expanded) ? target->id : "";
+}
+
 result<void> send_rolling_change(const config::app_command_line& line, const planned_change& change,
                                  registry_access& access) {
   const auto& grid = **access.connect();
   const auto id = operate::new_rollout_id(grid.call_route("GET", {"replicas"}));
   operate::rollout_follower follower{line.properties, {line.program, change.name, id}};
-  auto outcome = follower.await(
-      [&] { return with_progress(grid, change.name, [&] { return grid.send(to_catalog_change(change), line, id); }); });
+  auto outcome = follower.await_or_join(
+      [&] { return with_progress(grid, change.name, [&] { return grid.send(to_catalog_change(change), line, id); }); },
+      [&] { return find_same_rollout(line, *change.after, grid); });
   if (!outcome || follower.record().is_null()) return outcome;
   access.disconnect();
   return access.connect().map([](const auto*) {});

@@ -9,6 +9,7 @@
 #include "apps/common/grid_options.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/control_characters.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/base/shell_word.hpp"
 #include "muster/grid/catalog/release.hpp"
 #include "muster/os/clock.hpp"
@@ -39,11 +40,22 @@ std::string new_rollout_id(const result<json::value>& replicas) {
   return all_run(replicas, catalog::release_with::rollout_log) ? os::random_uuid().str() : "";
 }
 
+std::optional<rollout_target> rollout_target_of(const json::value& application) {
+  const auto* target = application.as_object().if_contains("rollout_target");
+  if (target == nullptr || target->is_null()) return std::nullopt;
+  return rollout_target{field(*target, "id"), target->at("descriptor"),
+                        parse_duration(field(*target, "delay")).value_or(duration{}),
+                        parse_duration(field(*target, "stable")).value_or(duration{})};
+}
+
+std::string rollout_follower::interruption_text() const {
+  return fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}{}\n",
+                     subject_.is_restart ? "cancel it" : "roll it back", printable(shell_word(subject_.application)),
+                     grid_options_text(properties_));
+}
+
 result<void> rollout_follower::await(const std::function<result<void>()>& request) {
-  const interrupt_notice notice{
-      fmt::format("\nThe rollout goes on, and `muster status` shows it. To {}: muster app undo {}{}\n",
-                  subject_.is_restart ? "cancel it" : "roll it back", printable(shell_word(subject_.application)),
-                  grid_options_text(properties_))};
+  const interrupt_notice notice{interruption_text()};
   auto answer = request();
   if (id().empty() || (answer && subject_.is_restart)) return answer;
   if (answer) {
@@ -58,9 +70,26 @@ result<void> rollout_follower::await(const std::function<result<void>()>& reques
   return answer;
 }
 
+result<void> rollout_follower::await_or_join(const std::function<result<void>()>& request,
+                                             const std::function<std::string()>& find_same) {
+  auto same = find_same();
+  if (same.empty()) {
+    auto answer = await(request);
+    const bool was_rejected = !answer && answer.error().code != errc::outcome_unknown && record_.is_null();
+    if (was_rejected) same = find_same();
+    if (same.empty()) return answer;
+  }
+  subject_.id = std::move(same);
+  const interrupt_notice notice{interruption_text()};
+  print_warning(subject_.program, "this change is already being rolled out; following that rollout");
+  has_announced_wait_ = true;
+  auto answer = follow({errc::outcome_unknown, "the result of the running rollout is unknown"});
+  show_progress({});
+  return answer;
+}
+
 result<void> rollout_follower::follow(const error& refusal) {
   std::optional<api_client> master;
-  bool has_waited = false;
   for (auto deadline = os::now() + successor_patience; os::now() < deadline;) {
     if (!master) master.emplace(properties_, ice::admin_client::purpose::for_writing);
     const auto found = master->call("GET", {"rollouts"}, {{"rollout", id()}, {"at", "master"}});
@@ -74,10 +103,10 @@ result<void> rollout_follower::follow(const error& refusal) {
     if (found) record_ = found->at(0);
     if (found && field(record_, "state") != "running") {
       const bool is_own_answer =
-          !has_waited && refusal.code != errc::outcome_unknown && field(record_, "taken_over") != "true";
+          !has_announced_wait_ && refusal.code != errc::outcome_unknown && field(record_, "taken_over") != "true";
       return is_own_answer ? fail(refusal) : outcome();
     }
-    if (!std::exchange(has_waited, true)) {
+    if (!std::exchange(has_announced_wait_, true)) {
       print_warning(subject_.program, "the master has not finished the rollout; waiting for it, or for its successor");
     }
     if (found && field(record_, "running") == "true") {

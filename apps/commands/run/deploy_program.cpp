@@ -41,18 +41,39 @@ struct starting_point {
   std::unique_ptr<operate::api_client> grid;
   grid_survey found{};
   program_application wanted{};
+  std::string same_rollout{};  ///< the id of a running rollout that already deploys `wanted`
 };
+
+result<program_application> plan_deployment(const config::deploy_program& command, const program_template& program,
+                                            const grid_survey& found) {
+  const auto line = command.keeps ? with_kept_options(command, found) : command;
+  if (!line) return fail(line.error());
+  if (line->check == "none" && !command.grace.empty()) warn_of_unused("--grace", "without a check");
+  const auto whole = command.keeps && !line->command.empty() ? template_of(*line) : program;
+  if (!whole) return fail(whole.error());
+  return plan_application(*line, *whole, found);
+}
+
+/// The command is a retry if it would change nothing after the running update. Planning from the present state would
+/// not show that, because the update's finished steps affect the ids and the placement of the copies.
+void recognise_retry(const config::deploy_program& command, const program_template& program, starting_point& start) {
+  const auto& target = start.found.running_update;
+  if (!target || !target->has_timing_of(strategy_for(command, start.found))) return;
+  auto afterwards = start.found;
+  afterwards.deployed = read_program_application(command.name, target->descriptor);
+  auto planned = plan_deployment(command, program, afterwards);
+  if (!planned || !afterwards.deployed || descriptor_text(*planned) != descriptor_text(*afterwards.deployed)) return;
+  start.wanted = *std::move(planned);
+  start.same_rollout = target->id;
+}
 
 result<void> prepare(const config::deploy_program& command, const program_template& program, starting_point& start) {
   auto found = survey_grid(*start.grid, command.name);
   if (!found) return fail(found.error());
   start.found = *std::move(found);
-  const auto line = command.keeps ? with_kept_options(command, start.found) : command;
-  if (!line) return fail(line.error());
-  if (line->check == "none" && !command.grace.empty()) warn_of_unused("--grace", "without a check");
-  const auto whole = command.keeps && !line->command.empty() ? template_of(*line) : program;
-  if (!whole) return fail(whole.error());
-  return plan_application(*line, *whole, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
+  recognise_retry(command, program, start);
+  if (!start.same_rollout.empty()) return {};
+  return plan_deployment(command, program, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
 }
 
 /// Tries again while the agent may be starting.
@@ -224,7 +245,8 @@ operate::pairs policy_of(const config::deploy_program& command, const grid_surve
 }
 
 /// Returns whether the descriptor was the deployed one. After a change of the master, `start` has a new connection.
-result<bool> send_descriptor(const config::deploy_program& command, starting_point& start) {
+result<bool> send_descriptor(const config::deploy_program& command, const program_template& program,
+                             starting_point& start) {
   const auto& grid = *start.grid;
   auto policy = policy_of(command, start.found);
   bool is_unchanged = false;
@@ -240,7 +262,14 @@ result<bool> send_descriptor(const config::deploy_program& command, starting_poi
   const auto id = operate::new_rollout_id(grid.call("GET", {"replicas"}, {{"at", "master"}}));
   if (!id.empty()) policy.emplace_back("rollout", id);
   operate::rollout_follower follower{command.properties, {"muster run", command.name, id}};
-  if (const auto outcome = follower.await(request); !outcome) return fail(outcome.error());
+  const auto find_same = [&] {
+    if (!start.same_rollout.empty()) return start.same_rollout;
+    const auto application = grid.call("GET", {"applications", command.name});
+    if (application) start.found.running_update = operate::rollout_target_of(*application);
+    recognise_retry(command, program, start);
+    return start.same_rollout;
+  };
+  if (const auto outcome = follower.await_or_join(request, find_same); !outcome) return fail(outcome.error());
   if (!follower.record().is_null()) {
     start.grid = std::make_unique<operate::api_client>(command.properties);
     if (auto now = survey_grid(*start.grid, command.name)) start.found.nodes = std::move(now->nodes);
@@ -264,7 +293,7 @@ result<void> deploy(const config::deploy_program& command, const program_templat
     print_result(report.writes_json, report.fields, /*text=*/"");
     return {};
   }
-  const auto deployed = send_descriptor(command, *start);
+  const auto deployed = send_descriptor(command, program, *start);
   const bool is_unchanged =
       deployed.value_or(false) && !(start->found.stores_strategies && changes_strategy(command, start->found));
   report.fields.insert({{"passing", 0}, {"asleep", 0}, {"away", 0}, {"changed", !is_unchanged}});

@@ -43,6 +43,7 @@ result<void> read_deployed(const operate::api_client& grid, const std::string& n
                 "application '{}' was not made by `muster run`; choose another name, or change it with `muster app`",
                 name);
   }
+  found.running_update = operate::rollout_target_of(*application);
   found.tag = field(*application, "tag");
   found.strategy.starts_first = field(*application, "started_first") == "true";
   if (const auto* strategy = application->as_object().if_contains("strategy")) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/run/program_descriptor.hpp"
 #include "muster/grid/catalog/update_strategy.hpp"
 
@@ -20,6 +21,7 @@ struct grid_survey {
   std::string tag{};
   catalog::update_strategy strategy{};
   bool stores_strategies{false};  ///< all replicas are new enough for that
+  std::optional<operate::rollout_target> running_update{};
 };
 
 [[nodiscard]] result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name);

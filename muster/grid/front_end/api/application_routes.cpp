@@ -100,6 +100,17 @@ json::object summarise_application(const call& asked, const catalog::application
           {"rollout", summarise_rollout(asked, application)}};
 }
 
+/// What the running update deploys, so that a retried command can recognise it as its own. Null if none is running.
+json::value rollout_target_json(const call& asked, const catalog::application& application) {
+  const auto* record = open_update_of(asked.state->view.state.rollouts(), application.id());
+  if (!application.rollout || record == nullptr || record->stage != catalog::rollout_stage::running) return nullptr;
+  const auto& target = *application.rollout->target;
+  return json::object{{"id", text(record->id)},
+                      {"delay", to_duration_text(record->delay)},
+                      {"stable", to_duration_text(record->stable_time)},
+                      {"descriptor", application_json(target, descriptor::expand_application(target))}};
+}
+
 }  // namespace
 
 result<registry::update_policy> policy_of(const call& asked) {
@@ -164,7 +175,10 @@ void describe_application(const call& asked) {
   out["tag"] = registry::tag_of(application);
   out["started_first"] = catalog::strategy_of(*application).starts_first;
   out["problems"] = problems_of(asked, "application");
-  if (asked.sees_secrets) out["descriptor"] = application_json(application->info->descriptor, *application->owned);
+  if (asked.sees_secrets) {
+    out["descriptor"] = application_json(application->info->descriptor, *application->owned);
+    out["rollout_target"] = rollout_target_json(asked, *application);
+  }
   asked.answer(std::move(out));
 }
 
