@@ -34,7 +34,13 @@ static int run_program(const std::string& program, const std::vector<std::string
     print_error("muster", command.error().message);
     return 2;
   }
-  return std::visit([](const auto& parsed) { return run(parsed); }, *command);
+  const auto run_command = [](const auto& parsed) {
+    if constexpr (requires { parsed.writes_json; }) set_json_errors(parsed.writes_json);
+    return run(parsed);
+  };
+  const int status = std::visit(run_command, *command);
+  if (status == 1) print_json_errors();
+  return status;
 }
 
 }  // namespace muster::apps

@@ -40,6 +40,12 @@ namespace muster::apps {
 void print_version(std::string_view program);
 /// Prints one line on standard error: `program: error: message`.
 void print_error(std::string_view program, std::string_view message);
+/// Likewise, and keeps the error for `print_json_errors`. Only the main thread may call these three functions.
+void print_error(std::string_view program, const error& cause);
+/// Call it as soon as the command line is known to be valid.
+void set_json_errors(bool writes_json);
+/// After a failure with `--json`: prints the kept errors as an object, unless the command has printed anything else.
+void print_json_errors();
 /// Prints one line on standard error: `program: warning: message`.
 void print_warning(std::string_view program, std::string_view message);
 

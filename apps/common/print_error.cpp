@@ -1,12 +1,17 @@
 #include <algorithm>
 #include <cstdio>
+#include <cwchar>
+#include <optional>
 #include <string>
 
 #include <fmt/format.h>
+#include <boost/json/array.hpp>
 
+#include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 
 #include "muster/base/control_characters.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps {
 namespace {
@@ -19,9 +24,37 @@ void print_diagnostic(std::string_view program, std::string_view severity, std::
   (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, printable(line)).c_str(), stderr);
 }
 
+/// Absent without `--json`.
+std::optional<boost::json::array>& kept_errors() {
+  static std::optional<boost::json::array> errors;
+  return errors;
+}
+
+/// A stream has no orientation until its first use. Unlike its position, that also works for a pipe.
+bool has_written_output() { return std::fwide(stdout, 0) != 0; }
+
 }  // namespace
 
 void print_error(std::string_view program, std::string_view message) { print_diagnostic(program, "error", message); }
+
+void print_error(std::string_view program, const error& cause) {
+  print_error(program, cause.message);
+  if (auto& errors = kept_errors()) {
+    errors->emplace_back(
+        boost::json::object{{"code", to_string(cause.code)}, {"message", api::to_json_text(cause.message)}});
+  }
+}
+
+void set_json_errors(bool writes_json) {
+  kept_errors().reset();
+  if (writes_json) kept_errors().emplace();
+}
+
+void print_json_errors() {
+  const auto& errors = kept_errors();
+  if (!errors || errors->empty() || has_written_output()) return;
+  print_result(/*writes_json=*/true, {{"errors", *errors}}, /*text=*/{});
+}
 
 void print_warning(std::string_view program, std::string_view message) {
   print_diagnostic(program, "warning", message);

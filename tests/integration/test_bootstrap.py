@@ -5,6 +5,7 @@ import os
 import re
 import socket
 import unittest
+from pathlib import Path
 
 from support.agents import AgentGrid
 from support.commands import muster, run
@@ -26,6 +27,19 @@ class BootstrapTest(EqualServersTest):
         self.assertEqual(self.b.muster("token", "list", "--quiet"), "admin\n")
         self.agent.wait_health({"c/web": "passing"})
         wait_until(lambda: re.search("bootstrap_grid.*root@b", self.agent.muster("events")), "the event is recorded")
+
+    def test_the_set_up_in_the_production_guide_is_safe_to_run_twice(self):
+        guide = (Path(__file__).resolve().parents[2] / "docs/guide/production.md").read_text()
+        (home := self.folder / "set-up").mkdir()
+        script = ("env", "-C", home, f"PATH={os.path.dirname(MUSTER)}:{os.environ['PATH']}",
+                  f"MUSTER_ADDR={self.a.address}", "sh", "-c", re.search(r"(?s)```sh\n(set -eu.*?)```", guide)[1])
+        self.start(*self.servers)
+        for rejections in (0, 4):
+            result = run(*script)
+            self.assertEqual((result.returncode, result.stderr.count("error:")), (0, rejections), result.stderr)
+            self.assertEqual((home / "tokens.json").read_text().count('"token"'), 1)
+        self.a.stop()
+        self.assertEqual(run(*script).returncode, 1)
 
     def test_a_waiting_server_does_not_block_systemctl_start(self):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:

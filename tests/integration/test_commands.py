@@ -145,6 +145,31 @@ class AgentTest(RunTest):
         self.assertEqual(deploy("--print", *WEB),
                          {"name": "web", "descriptor": self.muster("run", "web", "--print", *WEB)})
 
+    def test_a_failure_with_json_does_not_leave_standard_output_empty(self):
+        closed = f"--agent 127.0.0.1:{free_port()}"
+        for line in (f"status {closed}", f"events {closed}", f"ping {closed}", "run web -- /missing", "logs nothing",
+                     "servers stop nothing", "nodes drain nothing", "token create admin", "token ann --file no/file",
+                     "tls certificate b --ca nothing", "backup save .", "backup restore nothing", "db stat nothing",
+                     "db export nothing file", "db import nothing db", "db diverged nothing",
+                     "receptionist --config nothing"):
+            with self.subTest(line):
+                options, dashes, program = line.partition(" -- ")
+                result = run(*self.command(*f"{options} --json{dashes}{program}".split()))
+                self.assertEqual(result.returncode, 1, result.stderr)
+                [error] = json.loads(result.stdout)["errors"]
+                self.assertIn(f"error: {error['message']}\n", result.stderr)
+                self.assertEqual(error["code"] == "already_exists", line in ("token create admin", "backup save ."))
+        for line, status in (("status --json --wrong", 2), ("run web --json", 2), ("db stat nothing", 1),
+                             ("db export nothing - --json", 1)):
+            result = run(*self.command(*line.split()))
+            self.assertEqual((result.returncode, result.stdout), (status, ""), line)
+
+    def test_a_failure_after_a_result_adds_no_second_json_document(self):
+        self.muster("backup", "save", "saved")
+        self.muster("run", "web", *WEB)
+        result = run(*self.command("backup", "restore", "saved", "--json"))
+        self.assertEqual((result.returncode, list(json.loads(result.stdout))), (1, ["differences"]))
+
     def test_a_registered_tag_does_not_become_code_in_the_shell(self):
         self.agent.consul.register("a", Tags=["v$(touch hit)", "w';touch hit;'", "x`touch hit`"])
         variables = (f"PATH={os.path.dirname(MUSTER)}:{os.environ['PATH']}", f"MUSTER_ADDR={self.agent.address}",

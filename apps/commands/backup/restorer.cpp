@@ -94,7 +94,8 @@ std::vector<error> carry_out(std::span<const restore_step> steps, const catalog:
     operate::show_progress(printable(fmt::format("restoring application {} ...", step.subject)));
     const bool is_restored = succeeds(restore_application(step, planned_from, master));
     operate::show_progress({});
-    if (!is_restored && failures.back().code != errc::conflict) return failures;
+    if (is_restored) continue;
+    if (const auto code = failures.back().code; code != errc::conflict && code != errc::already_exists) return failures;
   }
   succeeds(batch.send());
   return failures;

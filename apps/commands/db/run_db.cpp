@@ -22,7 +22,7 @@ namespace muster::apps {
 namespace {
 
 int fail_db_command(std::string_view verb, const error& cause) {
-  print_error(fmt::format("muster db {}", verb), cause.message);
+  print_error(fmt::format("muster db {}", verb), cause);
   return 1;
 }
 

@@ -27,7 +27,7 @@ constexpr std::size_t tail_bytes_max = std::size_t{1} << 30U;
 constexpr std::string_view diverged_program = "muster db diverged";
 
 int fail_diverged(const error& cause) {
-  print_error(diverged_program, cause.message);
+  print_error(diverged_program, cause);
   return 1;
 }
 

@@ -194,7 +194,7 @@ result<void> import_data(const config::import_database& command) {
   const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
   if (!imported) return fail(imported.error());
   if (!imported->skipped.empty() && !command.skips_invalid) {
-    for (const auto& message : imported->skipped) print_error(import_program, message);
+    for (const auto& message : imported->skipped) print_error(import_program, error{errc::invalid_argument, message});
     return fail(errc::invalid_argument, "nothing was imported; correct these entries, or give --skip-invalid");
   }
 
@@ -238,14 +238,15 @@ result<void> import_data(const config::import_database& command) {
 }  // namespace
 
 int run(const config::export_database& command) {
+  set_json_errors(command.writes_json && command.file != "-");  // a reader would take the errors for the export
   const auto outcome = export_data(command);
-  if (!outcome) print_error("muster db export", outcome.error().message);
+  if (!outcome) print_error("muster db export", outcome.error());
   return outcome ? 0 : 1;
 }
 
 int run(const config::import_database& command) {
   const auto outcome = import_data(command);
-  if (!outcome) print_error(import_program, outcome.error().message);
+  if (!outcome) print_error(import_program, outcome.error());
   return outcome ? 0 : 1;
 }
 

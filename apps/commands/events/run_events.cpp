@@ -21,8 +21,8 @@ namespace {
 constexpr std::string_view events_program = "muster events";
 constexpr std::chrono::milliseconds follow_interval{100};
 
-int fail_events_command(std::string_view message, int exit_code) {
-  print_error(events_program, message);
+int fail_events_command(const error& cause, int exit_code) {
+  print_error(events_program, cause);
   return exit_code;
 }
 
@@ -59,11 +59,11 @@ int print_remote_events(const config::events_command_line& options) {
   const operate::api_client registry{options.properties};
   grid_events events{registry, options.since_time, [](std::string_view text) { print_warning(events_program, text); }};
   if (const auto listed = registry.names_replica() ? result<void>{} : events.include_all_replicas(); !listed) {
-    return fail_events_command(listed.error().message, /*exit_code=*/1);
+    return fail_events_command(listed.error(), /*exit_code=*/1);
   }
   while (true) {
     const auto record = events.next();
-    if (!record) return fail_events_command(record.error().message, /*exit_code=*/1);
+    if (!record) return fail_events_command(record.error(), /*exit_code=*/1);
     if (*record) {
       print_stored_event(serialize_json(**record), options);
     } else if (!options.follows || !operate::pause_while_read(follow_interval)) {
@@ -76,7 +76,7 @@ int print_events(const config::events_command_line& options) {
   os::event_file_reader files{options.database};
   while (true) {
     const auto json_line = files.next_line();
-    if (!json_line) return fail_events_command(json_line.error().message, /*exit_code=*/1);
+    if (!json_line) return fail_events_command(json_line.error(), /*exit_code=*/1);
     if (files.take_missed_files() != 0) print_warning(events_program, event_gap_warning);
     if (const auto& text = *json_line) {
       print_stored_event(*text, options);
@@ -90,11 +90,12 @@ int print_events(const config::events_command_line& options) {
 
 int run(const config::run_events& command) {
   auto options = config::parse_events_command_line(command.arguments);
-  if (!options) return fail_events_command(options.error().message, /*exit_code=*/2);
+  if (!options) return fail_events_command(options.error(), /*exit_code=*/2);
   if (!options->help.empty()) {
     fmt::print("{}", options->help);
     return 0;
   }
+  set_json_errors(options->writes_json);
   if (const auto age = options->since_age) {
     options->since_time = api::to_time_text(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
   }
@@ -102,7 +103,7 @@ int run(const config::run_events& command) {
   if (!options->database.empty()) warn_of_unused_except(options->properties, {}, "with a database's directory");
   if (options->database.empty()) {
     const auto properties = load_tool_properties("muster events", options->properties);
-    if (!properties) return fail_events_command(properties.error().message, /*exit_code=*/1);
+    if (!properties) return fail_events_command(properties.error(), /*exit_code=*/1);
     options->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
     const bool has_peer = !config::value_of(*properties, "Ice.Default.Locator").empty() ||
                           !is_configured_for_ice(options->properties, *properties);
@@ -110,11 +111,12 @@ int run(const config::run_events& command) {
   }
   if (options->database.empty()) {
     return fail_events_command(
-        "no database is specified; give its directory, the replica's --Ice.Config=FILE or --locator",
+        {errc::invalid_argument,
+         "no database is specified; give its directory, the replica's --Ice.Config=FILE or --locator"},
         /*exit_code=*/2);
   }
   if (const auto checked = os::check_event_directory(options->database); !checked) {
-    return fail_events_command(checked.error().message, /*exit_code=*/1);
+    return fail_events_command(checked.error(), /*exit_code=*/1);
   }
   warn_of_unused_except(options->properties, {"Ice.Config", "IceGrid.Registry.LMDB.Path"}, "on a replica's own files");
   return print_events(*options);

@@ -29,6 +29,14 @@ std::string with_version_hint(const std::string& refusal) {
   return is_not_understood ? fmt::format("the replica is too old for this command; upgrade it ({})", refusal) : refusal;
 }
 
+errc code_of_refusal(const json::value& body) {
+  for (const errc code : {errc::outcome_unknown, errc::already_exists}) {
+    if (field(body, "code") == to_string(code)) return code;
+  }
+  // The route's released code for this is `conflict`, as for every other obstacle to a bootstrap.
+  return field(body, "error").starts_with("the grid is already bootstrapped") ? errc::already_exists : errc::conflict;
+}
+
 }  // namespace
 
 result<json::value> call_route(const route_caller& call, const std::string& method,
@@ -45,10 +53,7 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
   json::error_code damage;
   auto body = json::parse(answer->body, damage);
   if (damage) return fail(errc::corrupt, "the registry's answer is not JSON");
-  if (answer->status != 200) {
-    const bool is_unknown = field(body, "code") == to_string(errc::outcome_unknown);
-    return fail(is_unknown ? errc::outcome_unknown : errc::conflict, "{}", with_version_hint(field(body, "error")));
-  }
+  if (answer->status != 200) return fail(code_of_refusal(body), "{}", with_version_hint(field(body, "error")));
   return body;
 }
 

@@ -23,8 +23,8 @@ class api_client {
   explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading,
                       agent_client::need needs = agent_client::need::replica);
 
-  /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` if the replica has
-  /// refused; any other means that the session is of no further use.
+  /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` or `already_exists`
+  /// if the replica has refused; any other means that the session is of no further use.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
                                          const pairs& parameters = {}, std::string body = {}) const;
   /// Whether an agent takes the calls, no replica is named, and a master answers those with `at=master`.

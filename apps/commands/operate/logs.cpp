@@ -34,7 +34,7 @@ class log_follower {
       // A follower meets copies whose files do not exist yet, and copies that have just been removed.
       failures_ = chunk ? 0 : failures_ + 1;
       if (failures_ == (line_.follows ? quiet_failures_max : 1)) {
-        print_error(line_.program, printable(server_ + ": " + chunk.error().message));
+        print_error(line_.program, error{chunk.error().code, printable(server_ + ": " + chunk.error().message)});
       }
       if (!chunk) break;
       cursor_ = field(*chunk, "cursor");

@@ -56,8 +56,9 @@ int run(const config::run_operate& command) {
     return 0;
   }
   warn_of_idle_options(*line);
+  set_json_errors(line->writes_json && !line->writes_names);
   const auto status = run_operate_verb(*line);
-  if (!status) print_error(line->program, printable(status.error().message));
+  if (!status) print_error(line->program, error{status.error().code, printable(status.error().message)});
   return status.value_or(1);
 }
 

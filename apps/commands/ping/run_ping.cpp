@@ -44,7 +44,7 @@ void print_answers(const std::vector<ice::ping_answer>& answers, bool writes_jso
 
 int run(const config::ping_replica& command) {
   const auto fail_command = [](const error& cause) {
-    print_error("muster ping", cause.message);
+    print_error("muster ping", cause);
     return 1;
   };
   if (!command.locator.empty()) {

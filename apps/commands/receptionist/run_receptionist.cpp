@@ -155,7 +155,7 @@ result<console_result> run_cluster_node(const config::property_map& properties,
 
 int run(const config::run_receptionist& command) {
   const auto fail_command = [](const error& cause) {
-    print_error(receptionist_program, cause.message);
+    print_error(receptionist_program, cause);
     return 1;
   };
   const auto line = config::parse_receptionist_command_line(receptionist_program, command.arguments);
@@ -170,6 +170,7 @@ int run(const config::run_receptionist& command) {
     fmt::print("{}", line->help);
     return 0;
   }
+  set_json_errors(line->writes_json);
   auto properties = load_receptionist_properties(*line);
   if (!properties) return fail_command(properties.error());
   auto log_settings = config::read_log_settings(*properties);

@@ -326,7 +326,7 @@ int run(const config::deploy_program& command) {
       program.and_then(std::bind_front(command.prints ? print_descriptor : deploy, std::cref(command)));
   if (outcome) return 0;
   std::fflush(stdout);
-  print_error("muster run", printable(outcome.error().message));
+  print_error("muster run", error{outcome.error().code, printable(outcome.error().message)});
   return program ? 1 : 2;
 }
 

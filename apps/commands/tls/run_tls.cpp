@@ -11,7 +11,7 @@ namespace muster::apps {
 int run(const config::make_authority& command) {
   const std::filesystem::path folder = command.folder;
   if (const auto made = os::create_authority(folder, std::chrono::days{command.days}); !made) {
-    print_error("muster tls authority", made.error().message);
+    print_error("muster tls authority", made.error());
     return 1;
   }
   const auto text = fmt::format(
@@ -32,7 +32,7 @@ int run(const config::make_certificate& command) {
       .lifetime = std::chrono::days{command.days}};
   const auto issued = os::issue_certificate(order);
   if (!issued) {
-    print_error("muster tls certificate", issued.error().message);
+    print_error("muster tls certificate", issued.error());
     return 1;
   }
   const auto text =

@@ -30,7 +30,7 @@ int run(const config::make_token& command) {
     explain_new_token(command);
     fmt::print(stderr, "# Add this to the file that Muster.Registry.Http.Tokens names:\n{}", line);
   } else if (const auto appended = front_end::append_token_line(command.file, line); !appended) {
-    print_error("muster token", appended.error().message);
+    print_error("muster token", appended.error());
     return 1;
   } else if (::isatty(STDERR_FILENO) == 1) {
     // A script that names a file may take both streams for the token.

@@ -16,7 +16,9 @@ class OperatorTest(NodeTest):
         return muster(*words, "--locator", self.grid.locator, status=status)
 
     def json(self, *words):
-        return json.loads(run(MUSTER, *words, "--json", "--locator", self.grid.locator).stdout)
+        output = json.loads(run(MUSTER, *words, "--json", "--locator", self.grid.locator).stdout)
+        self.assertNotEqual(list(output), ["errors"], output)
+        return output
 
     def in_background(self, *words):
         return self.enterContext(Program(MUSTER, *words, "--locator", self.grid.locator))
