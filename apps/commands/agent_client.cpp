@@ -1,6 +1,7 @@
 #include "apps/commands/agent_client.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <utility>
 
@@ -56,6 +57,16 @@ std::string member_of_answer(const api::response& answer, std::string_view name)
 bool has_ice_locator(const property_arguments& arguments, const config::property_map& properties) {
   return has_argument(arguments, "Ice.Default.Locator") || properties.contains("Ice.Default.Locator") ||
          properties.contains("Ice.Plugin.IceLocatorDiscovery");
+}
+
+/// An option that overrides MUSTER_ADDR is deliberate, but the user may have forgotten an exported ICE_CONFIG.
+bool has_competing_variables(const property_arguments& arguments) {
+  const auto is_set = [](const char* name) {
+    const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
+    return value != nullptr && *value != '\0';
+  };
+  return is_set("MUSTER_ADDR") && is_set("ICE_CONFIG") && !has_argument(arguments, "Ice.Config") &&
+         !has_argument(arguments, "Ice.Default.Locator");
 }
 
 }  // namespace
@@ -214,6 +225,8 @@ result<grid_address> find_grid(std::string_view program, const property_argument
   if (is_configured_for_ice(arguments, found.properties)) {
     if (found.properties.contains(config::agent_property)) {
       print_warning_once("--agent", "--agent is ignored, because Ice's configuration or --locator names a registry");
+    } else if (has_competing_variables(arguments)) {
+      print_warning_once("MUSTER_ADDR", "MUSTER_ADDR is ignored, because ICE_CONFIG is set too; unset one of them");
     }
     const auto locator = config::value_of(found.properties, "Ice.Default.Locator");
     // Ice also reads forms that `parse_proxy` does not know, but all of them have options.

@@ -96,6 +96,14 @@ class LocalAgentTest(NodeTest):
         self.assertIn("no registry is specified", self.muster("status", "--locator", "", status=1))
         self.muster("app", "list", "--agent", self.address, ICE_CONFIG=configuration)
 
+    def test_ice_config_does_not_silently_override_muster_addr(self):
+        listing = ("app", "list", "-p", self.start_master())
+        file = self.grid.scratch / "conf"
+        file.write_text(f"Ice.Default.Locator={self.grid.locator}\n")
+        self.assertEqual(self.muster(*listing, ICE_CONFIG=file).count("MUSTER_ADDR is ignored"), 1)
+        self.assertNotIn("ignored", self.muster(*listing, ICE_CONFIG=file, MUSTER_ADDR=""))
+        self.assertNotIn("ignored", self.muster(*listing, f"--Ice.Config={file}", ICE_CONFIG=file))
+
     def test_without_an_agent_one_sentence_says_how_to_start_one(self):
         for words in (["status"], ["app", "list"], ["events"], ["ping"], ["token", "list"], ["services", "watch"]):
             self.assertRegex(self.muster(*words, status=1),
