@@ -70,6 +70,19 @@ class AgentsTest(FoundedGridTest):
         self.assertEqual(self.backup("restore"), "nothing differs\n")
         self.assertEqual(len(self.slave.api().get("/applications/shop/versions")), 3)
 
+    def test_a_repeated_restore_does_not_succeed_while_its_program_cannot_start(self):
+        (program := self.folder / "tail").symlink_to("/usr/bin/tail")
+        self.founder.muster("run", "shop", "--", program, "-f", f"--pid={os.getpid()}", "/dev/null")
+        self.backup("save")
+        self.founder.muster("app", "remove", "shop")
+        program.unlink()
+        self.assertIn("the restore is incomplete", self.backup("restore", status=1))
+        self.assertRegex(self.backup("restore", status=1), "'shop-1'.*\n.*servers are failing")
+        self.assertIn("'shop-1'", self.backup("restore", "--dry-run"))
+        self.assertEqual(self.backup("restore", "--app", "web"), "nothing differs\n")
+        program.symlink_to("/usr/bin/tail")
+        wait_until(lambda: self.backup("restore") == "nothing differs\n", "the program runs again")
+
     def test_a_restore_does_not_move_a_healthy_program_to_a_dead_machine(self):
         other = self.add("m", "--run-programs", self.founder).start()
         self.deploy("shop", other)

@@ -115,6 +115,29 @@ boost::json::object steps_json(std::span<const restore_step> steps, const catalo
   return {{"differences", std::move(out)}};
 }
 
+/// The problems of the backup's servers that cannot run now. A descriptor stays stored if its program fails, so a
+/// repeated restore finds no difference, and waits for none of these servers.
+result<std::vector<std::string>> failures_of_servers(const catalog::state& saved, const operate::command_line& line,
+                                                     const operate::api_client& master) {
+  using operate::field;
+  const auto problems = master.call("GET", {"problems"}, {{"at", "master"}});
+  if (!problems) return fail(problems.error());
+  std::vector<std::string> out;
+  for (const auto& problem : problems->as_array()) {
+    const auto kind = field(problem, "kind");
+    if (!kind.starts_with("server_") && kind != "installation_failed") continue;
+    const auto server = master.call("GET", {"servers", field(problem, "subject")}, {{"at", "master"}});
+    if (!server) continue;  // the subject is a node, or has just been removed
+    const auto name = field(*server, "application");
+    if (saved.find_application(name) == nullptr || option_of(line, "app").value_or(name) != name) continue;
+    // A problem outlasts the recovery by some seconds. As in a rollout, a server passes after its first second.
+    const bool passes = field(*server, "state") == "active" && field(*server, "uptime_s") != "0" &&
+                        field(*server, "check_failure").empty();
+    if (!passes) out.push_back(field(problem, "message"));
+  }
+  return out;
+}
+
 extern "C" void report_interrupted_restore(int signal) {
   constexpr char text[] =
       "muster backup restore: interrupted, so the restore is incomplete; repeat the command\n";  // NOLINT(*-c-arrays)
@@ -148,6 +171,12 @@ result<int> restore(const operate::command_line& line, const operate::api_client
   } else if (std::ranges::count(*steps, restore_step::action::skip, &restore_step::verb) != 0) {
     return fail(errc::invalid_argument,
                 "all is restored but the skipped applications, which are invalid in the backup");
+  }
+  const auto failing = failures_of_servers(*saved, line, registry);
+  if (!failing) return fail(failing.error().code, "cannot check the servers: {}", failing.error().message);
+  for (const auto& message : *failing) print_warning(line.program, message);
+  if (!failing->empty() && !option_of(line, "dry-run")) {
+    return fail(errc::conflict, "the backup's data is restored, but these servers are failing; see `muster status`");
   }
   if (!line.writes_json) fmt::print("{}\n", summary);
   return 0;
