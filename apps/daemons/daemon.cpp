@@ -94,6 +94,7 @@ int serve(const daemon_description& description, const os::own_program& program,
       log.write(event{severity::error, "reload_refused"}.with("message", fit.error().message));
       return os::notify_status(service_status(description, "was refused: " + fit.error().message));
     }
+    if (signal == SIGINT && wants_stop) process_lifetime.set_is_interrupted_again();
     (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
     process_lifetime.end(/*reason=*/{});
   });

@@ -37,6 +37,9 @@ class lifetime {
   /// A reload to an unusable certificate is rejected, unless the running daemon has one already.
   void set_has_unusable_certificate(bool has_one) noexcept { has_unusable_certificate_ = has_one; }
   [[nodiscard]] bool has_unusable_certificate() const noexcept { return has_unusable_certificate_; }
+  /// Whether SIGINT has arrived after an earlier signal to stop.
+  void set_is_interrupted_again() noexcept { is_interrupted_again_ = true; }
+  [[nodiscard]] bool is_interrupted_again() const noexcept { return is_interrupted_again_; }
 
   /// Blocks until `end` is called, and returns the reason.
   [[nodiscard]] std::string wait();
@@ -52,6 +55,7 @@ class lifetime {
   std::function<void()> on_hangup_;
   bool has_missed_hangup_{false};
   std::atomic<bool> has_unusable_certificate_{false};
+  std::atomic<bool> is_interrupted_again_{false};
 };
 
 /// The daemon that `run_daemon` runs: a registry replica or a node. Only the main thread calls its functions.

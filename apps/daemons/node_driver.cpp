@@ -1,6 +1,7 @@
 #include "apps/daemons/node_driver.hpp"
 
 #include <algorithm>
+#include <cstdio>
 #include <tuple>
 #include <utility>
 
@@ -314,10 +315,28 @@ void node_driver::inspect(const grid_node::inspection_job& job) {
 void node_driver::end_with(void (grid_node::node::*last_input)(instant)) {
   const bool has_started = links_.has_value();
   if (has_started && strand_.post([this, last_input] { std::invoke(last_input, *core_, strand_.now()); })) {
-    stopped_.get_future().wait();
+    const auto stopped = stopped_.get_future();
+    if (is_stop_interactive_ && last_input == &grid_node::node::handle_stop) await_stop_interactively(stopped);
+    stopped.wait();
   }
   if (host_) host_->stop();
   strand_.stop();
+}
+
+void node_driver::await_stop_interactively(const std::future<void>& stopped) {
+  const auto stops_soon = [&] { return stopped.wait_for(std::chrono::milliseconds{250}) == std::future_status::ready; };
+  if (stops_soon()) return;
+  std::ignore = std::fputs("Waiting for the programs to stop. Press Ctrl-C again to kill them.\n", stderr);
+  const auto kill_servers = [this] {
+    if (core_->has_stopped()) return;
+    for (const auto& server : core_->statuses()) {
+      core_->handle_local_request({++last_local_request_, node_protocol::signal_server{server.id, "SIGKILL"}},
+                                  strand_.now());
+    }
+  };
+  while (!stops_soon()) {
+    if (lifetime_.is_interrupted_again()) strand_.post(kill_servers);
+  }
 }
 
 }  // namespace muster::apps

@@ -77,6 +77,8 @@ class node_driver {
   [[nodiscard]] std::function<void(uuid)> grid_changer();
   /// Blocks until all servers have stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
+  /// Lets a slow `stop` say on standard error what it waits for, and kill the servers at a second Ctrl-C.
+  void make_stop_interactive() noexcept { is_stop_interactive_ = true; }
   /// Leaves the servers running. A later `stop` does nothing.
   void hand_over() { end_with(&grid_node::node::handle_reload); }
 
@@ -96,6 +98,7 @@ class node_driver {
   void keep_measuring();
   void serve_local_locator(grid_node::ready& effects);
   void end_with(void (grid_node::node::*last_input)(instant));
+  void await_stop_interactively(const std::future<void>& stopped);
   using call_answer = ice::server_calls::answer_callback;
   void perform(const grid_node::remote_call& call);
   void perform(const grid_node::check_port& call, const call_answer& finish);
@@ -110,6 +113,7 @@ class node_driver {
   lifetime& lifetime_;
   lifetime::milestone servers_installed_;
   std::promise<void> stopped_;
+  bool is_stop_interactive_{false};
   std::optional<agent_inputs> agent_;
 
   local_locator::server* local_locator_{nullptr};

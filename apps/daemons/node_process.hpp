@@ -26,6 +26,7 @@ class node_process final : public daemon_process {
   void set_greeting(std::function<std::string(const first_contact&)> write) { greeting_ = std::move(write); }
   /// Call it before `open`; see `machine_watch`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
+  void make_stop_interactive() noexcept { driver_.make_stop_interactive(); }
   [[nodiscard]] result<void> check() override;
   void inherit(os::passed_sockets&& sockets) override { inherited_ = std::move(sockets); }
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;

@@ -164,6 +164,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     auto process = std::make_unique<node_process>(parsed->settings, loaded->properties, /*deploy=*/std::nullopt, log,
                                                   process_lifetime);
     if (parsed->settings.agent) process->set_greeting(std::bind_front(greeting_of, *plan, parsed->settings));
+    if (plan->options.is_dev) process->make_stop_interactive();
     // The successor finds the new address. A server keeps its own, because the others look for it there.
     const auto& agent = parsed->settings.agent;
     if (agent && line->options.bind.empty() && !plan->options.is_server && agent->address == plan->options.bind) {

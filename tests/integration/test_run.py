@@ -52,6 +52,19 @@ class FirstRunTest(RunTest):
             terminal.read_until("web: 1 of 1 passing")
         self.assertEqual([ask(port)["pid"] for port in self.ports()], self.starts())
 
+    def test_a_trial_agent_does_not_wait_silently_after_ctrl_c_nor_ignore_a_second_one(self):
+        self.agent = self.grid.add_agent("dev", "--dev").start(env={"TMPDIR": str(self.folder)})
+        self.muster("run", "web", "--check", "/health", "--stop-timeout", "10m", "--stop-signal", "SIGHUP", "--",
+                    "nohup", "./web")
+        [pid] = self.starts()
+        self.agent.process.send_signal(signal.SIGINT)
+        self.agent.wait_log("Press Ctrl-C again")
+        self.assertTrue(is_alive(pid))
+        self.agent.process.send_signal(signal.SIGINT)
+        wait_equal(self.agent.process.poll, 0)
+        self.assertFalse(is_alive(pid))
+        self.assertEqual(list(self.folder.glob("muster-dev-*")), [])
+
     def test_odd_arguments_and_variables_reach_the_program_unchanged(self):
         self.start_server()
         texts = ["", " ", " two  words ", "\"'", "<&>", "&amp;", "]]>", "${x}", "$$", "$${x}", "${port}", "${copy}",
