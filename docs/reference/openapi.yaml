@@ -945,6 +945,7 @@ components:
         pid: {type: [integer, "null"]}
         started_at: {type: [string, "null"], format: date-time}
         restarts: {type: [integer, "null"]}
+        crashes: {type: [integer, "null"], description: Unplanned exits since its node last started or reloaded.}
         memory_bytes: {type: [integer, "null"]}
         cpu_s: {type: [number, "null"]}
         last_failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
@@ -1251,4 +1252,5 @@ components:
         key: {type: string}
         type: {type: string}
         actors: {type: integer}
+        unreachable: {type: integer, description: How many of these actors are on unreachable nodes.}
         nodes: {type: array, items: {type: string}}

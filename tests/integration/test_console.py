@@ -165,6 +165,39 @@ class ConsoleTest(ServiceTest):
         self.page.refresh()
         self.page.wait_text("2 of ", ".toolbar")
 
+    def cells(self, table, title):
+        """The texts in one column of a table."""
+        titles = [one.get_property("textContent") for one in self.page.all(f"table[aria-label={table}] th")]
+        return [one.text for one in self.page.all(f"table[aria-label={table}] td:nth-child({titles.index(title) + 1})")]
+
+    def test_a_deliberate_restart_is_not_counted_as_a_crash(self):
+        self.start_as_admin()
+        self.deploy(server("a"))
+        for step in (self.admin.startServer, self.admin.stopServer, self.admin.startServer):
+            step("a")
+        self.open("servers")
+        wait_equal(lambda: self.cells("servers", "Crashes"), ["0"])
+        os.kill(self.admin.getServerPid("a"), signal.SIGKILL)
+        wait_equal(lambda: self.cells("servers", "Crashes"), ["1"])
+
+    def test_a_log_shows_no_colour_codes_even_if_one_arrives_in_two_pieces(self):
+        self.start_as_admin()
+        self.deploy(server("a"))
+        self.admin.startServer("a")
+        self.open("servers", "a")
+        for piece, shown in (("<\x1b[1;31mred\x1b[", "<red"), ("0m\x1b(B [ok]>\n", "<red [ok]>")):
+            with open(self.grid.scratch / "a.err", "a") as log:
+                log.write(piece)
+            wait_until(lambda: self.page.one(".log").text.endswith(shown), f"the log ends with {shown}")
+
+    def test_the_actors_of_an_unreachable_node_are_not_counted_as_running(self):
+        self.start_replicas(joins=True, **{"cluster.removal-timeout": "10m"})
+        self.open("cluster")
+        node = self.start_example("coordinator", "anna")
+        wait_equal(lambda: self.cells("singletons", "Actors"), ["1"])
+        node.process.send_signal(signal.SIGSTOP)
+        wait_equal(lambda: self.cells("singletons", "Actors") + self.cells("singletons", "Unreachable"), ["0", "1"])
+
     def test_a_restarting_server_does_not_look_disabled_nor_its_service_idle(self):
         self.start_as_admin()
         self.deploy(member("a", {"Test.StopGate": GATE}), server("lazy"), server("off"), groups=[group()])
@@ -198,7 +231,7 @@ class ConsoleTest(ServiceTest):
     def test_a_slave_that_has_each_change_shows_no_unknown_lag(self):
         slave = self.start_replicas("slave1")
         self.page.get(f"http://127.0.0.1:{slave.http_port}/ui/#/replicas")
-        self.page.wait_text("it has each confirmed change", "tbody")
+        self.page.wait_text("Only if you promote it", "tbody")
         self.page.wait_text("up to date", "tbody")
         self.master.kill()
         self.page.wait_text("lag unknown", "tbody")

@@ -63,6 +63,7 @@ export interface Server {
   pid: number | null;
   started_at: string | null;
   restarts: number | null;
+  crashes?: number | null;
   memory_bytes: number | null;
   cpu_s: number | null;
   last_failure: Failure | null;
@@ -179,6 +180,7 @@ export interface Key {
   key: string;
   type: string;
   actors: number;
+  unreachable?: number;
   nodes: string[];
 }
 

@@ -16,7 +16,8 @@ const memberColumns: Column<Member>[] = [
 
 const keyColumns: Column<Key>[] = [
   { title: "Key", value: ({ key }) => key },
-  { title: "Actors", width: "9.5rem", value: ({ actors }) => actors },
+  { title: "Actors", width: "6rem", value: ({ actors, unreachable = 0 }) => actors - unreachable },
+  { title: "Unreachable", width: "8rem", value: ({ unreachable }) => unreachable },
   { title: "Runs on", value: ({ nodes }) => nodes.join(" "), cell: ({ nodes }) => <Tags tags={nodes.slice(0, 10)} /> },
   { title: "Messages", value: ({ type }) => type, cell: ({ type }) => <code>{type}</code> },
 ];

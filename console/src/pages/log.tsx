@@ -4,6 +4,7 @@ import { useParameter } from "../data/location";
 import { usePolling } from "../data/polling";
 import type { LogPiece } from "../data/types";
 import { Card } from "../parts/layout";
+import { withoutColours } from "../parts/text";
 
 const charactersMax = 200_000;
 
@@ -55,7 +56,7 @@ export function Log({ server, files }: { server: string; files: string[] }): Rea
         hidden={!text && !!failure}
         onScroll={({ currentTarget: box }) => setFollows(box.scrollHeight - box.scrollTop - box.clientHeight < 20)}
       >
-        {text || "This log is empty."}
+        {withoutColours(text) || "This log is empty."}
       </pre>
     </Card>
   );

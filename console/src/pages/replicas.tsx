@@ -38,7 +38,7 @@ function takeoverOf(replica: Replica, hasMaster: boolean): string {
   if (replica.takeover === "paused") return "Yes, but takeover is paused";
   if (replica.takeover === "not_in_sync") return "No: the arbiter does not list it";
   if (replica.takeover === "unknown") return "Unknown: no record from the arbiter";
-  return hasMaster ? "Yes: it has each confirmed change" : "If no other slave has more changes";
+  return hasMaster ? "Only if you promote it" : "Only if you promote it; another slave may have more changes";
 }
 
 export function Replicas(): ReactElement {

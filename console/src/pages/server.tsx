@@ -8,7 +8,7 @@ import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { useShowValues } from "../parts/show_values";
 import { State } from "../parts/state";
-import { Ago, inSeconds, mebibytes } from "../parts/text";
+import { Ago, inSeconds, mebibytes, withoutColours } from "../parts/text";
 import { Log } from "./log";
 
 function ServerActions({ server: { id, node, state, enabled } }: { server: Server }): ReactElement {
@@ -70,6 +70,7 @@ function KnownServer({ server }: { server: Server }): ReactElement {
               Activation: detail?.activation,
               Started: server.started_at && <Ago time={server.started_at} />,
               Restarts: server.restarts,
+              Crashes: server.crashes,
               Memory: mebibytes(server.memory_bytes),
               "CPU time": inSeconds(server.cpu_s),
               Command: detail?.exe && <code>{[detail.exe, ...(detail.options ?? [])].join(" ")}</code>,
@@ -104,7 +105,7 @@ function KnownServer({ server }: { server: Server }): ReactElement {
             <li>
               <div>
                 {lastFailure.cause}
-                {lastFailure.output && <pre>{lastFailure.output}</pre>}
+                {lastFailure.output && <pre>{withoutColours(lastFailure.output)}</pre>}
               </div>
               <Ago time={lastFailure.time} />
             </li>

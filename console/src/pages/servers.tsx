@@ -19,7 +19,7 @@ const columns: Column<Server>[] = [
     value: (one) => one.started_at,
     cell: (one) => one.started_at && <Ago time={one.started_at} />,
   },
-  { title: "Restarts", width: "6rem", value: ({ restarts }) => restarts },
+  { title: "Crashes", width: "6rem", value: ({ crashes }) => crashes },
   { title: "Memory", width: "7rem", value: (one) => one.memory_bytes, cell: (one) => mebibytes(one.memory_bytes) },
   { title: "Last failure", width: "24%", value: (one) => one.check_failure ?? one.last_failure?.cause },
 ];

@@ -9,7 +9,7 @@ import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { State } from "../parts/state";
 import { type Column, Table } from "../parts/table";
-import { Ago, capitalised, Moment, Tags } from "../parts/text";
+import { Ago, capitalised, Moment, Tags, withoutColours } from "../parts/text";
 
 const isInMaintenance = (one: Instance): boolean => one.checks.some(({ kind }) => kind === "maintenance");
 function stateOf(one: Instance): string {
@@ -100,7 +100,7 @@ const CheckItem = ({ check }: { check: Check }): ReactElement => (
           .filter(Boolean)
           .join(" · ")}
       </p>
-      {check.output && <pre>{check.output}</pre>}
+      {check.output && <pre>{withoutColours(check.output)}</pre>}
     </div>
   </li>
 );
