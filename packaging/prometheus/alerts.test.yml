@@ -76,3 +76,35 @@ tests:
           - {labels: '{alertname="MusterSlowTurns"}', value: 1}
           - {labels: '{alertname="MusterRequestsFail"}', value: 1}
           - {labels: '{alertname="MusterRequestsWait"}', value: 1}
+  - name: an outage is not a mere warning, and one lost machine is not critical
+    interval: 1m
+    input_series:
+      - {series: 'muster_problems{job="outage",instance="a",kind="service_unavailable"}', values: 1x9}
+      - {series: 'muster_replica_role{job="outage",instance="a",role="master"}', values: 1x9}
+      - {series: 'muster_serving{job="one",instance="a"}', values: 1x9}
+      - {series: 'muster_serving{job="one",instance="b"}', values: 1 stale}
+      - {series: 'muster_cluster_serves{job="one",instance="a"}', values: 1x9}
+      - {series: 'muster_cluster_serves{job="one",instance="b"}', values: 1 stale}
+      - {series: 'up{job="one",instance="b"}', values: 1 0x8}
+      - {series: 'muster_replica_role{job="one",instance="a",role="master"}', values: 1x9}
+      - {series: 'muster_problems{job="one",instance="a",kind="no_master"}', values: 0x9}
+      - {series: 'muster_problems{job="one",instance="c",kind="no_master"}', values: 1x9}
+      - {series: 'muster_serving{job="all",instance="a"}', values: 1 stale}
+      - {series: 'muster_cluster_serves{job="all",instance="a"}', values: 1 stale}
+      - {series: 'up{job="all",instance="a"}', values: 1 0x8}
+      - {series: 'muster_replica_role{job="masterless",instance="b",role="master"}', values: 0x9}
+      - {series: 'muster_problems{job="masterless",instance="b",kind="no_master"}', values: 1x9}
+      - {series: 'muster_replica_role{job="stuck",instance="a",role="master"}', values: 1x9}
+      - {series: 'muster_problems{job="stuck",instance="a",kind="replica_in_trouble"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (job, alertname, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{job="outage",alertname="MusterCannotServe",severity="critical"}', value: 1}
+          - {labels: '{job="one",alertname="MusterReplicaDown",severity="warning"}', value: 1}
+          - {labels: '{job="one",alertname="MusterNodeDown",severity="warning"}', value: 1}
+          - {labels: '{job="one",alertname="MusterCannotServe",severity="warning"}', value: 1}
+          - {labels: '{job="all",alertname="MusterReplicaDown",severity="critical"}', value: 1}
+          - {labels: '{job="all",alertname="MusterNodeDown",severity="critical"}', value: 1}
+          - {labels: '{job="masterless",alertname="MusterCannotServe",severity="critical"}', value: 1}
+          - {labels: '{job="stuck",alertname="MusterCannotServe",severity="critical"}', value: 1}

@@ -1,26 +1,54 @@
 # Alert rules for Muster's grid and for clusters of actors. Scrape all replicas and agents of a grid in one job, and all
 # nodes of a cluster in another.
+#
+# An alert is critical if callers' requests fail or data is at risk, and a warning if only redundancy or headroom is
+# lost. Where that depends on the other machines, the alert has one rule for each severity.
 groups:
   - name: muster
     rules:
       - alert: MusterCannotServe
-        expr: max by (job, kind) (muster_problems{kind=~"no_master|replica_in_trouble|group_unavailable"}) > 0
+        expr: >-
+          max by (job, kind) (muster_problems{kind=~"group_unavailable|service_unavailable"}) > 0
+          or (max by (job, kind) (muster_problems{kind=~"no_master|replica_in_trouble"}) > 0
+            unless on (job) (muster_replica_role{role="master"} == 1
+              unless on (job, instance) muster_problems{kind=~"no_master|replica_in_trouble"} > 0))
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} × {{ $labels.kind }}; run muster status"
+      - alert: MusterCannotServe
+        expr: >-
+          max by (job, kind) (muster_problems{kind=~"no_master|replica_in_trouble"}) > 0
+          and on (job) (muster_replica_role{role="master"} == 1
+            unless on (job, instance) muster_problems{kind=~"no_master|replica_in_trouble"} > 0)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} × {{ $labels.kind }}, but the master works; run muster status"
       - alert: MusterProblem
-        expr: max by (job, kind) (muster_problems{kind!~"no_master|replica_in_trouble|group_unavailable"}) > 0
+        expr: >-
+          max by (job, kind)
+          (muster_problems{kind!~"no_master|replica_in_trouble|group_unavailable|service_unavailable"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} × {{ $labels.kind }}; run muster status"
       - alert: MusterReplicaDown
-        expr: muster_serving == 0 or (up == 0 and on (job, instance) last_over_time(muster_serving[7d]))
+        expr: >-
+          (muster_serving == 0 or (up == 0 and on (job, instance) last_over_time(muster_serving[7d])))
+          and on (job) muster_serving == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} answers no clients"
+      - alert: MusterReplicaDown
+        expr: >-
+          (muster_serving == 0 or (up == 0 and on (job, instance) last_over_time(muster_serving[7d])))
+          unless on (job) muster_serving == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} answers no clients"
+          summary: "{{ $labels.instance }} answers no clients, and neither does any other replica"
       - alert: MusterTwoMasters
         expr: sum by (job) (muster_replica_role{role="master"}) > 1
         for: 1m
@@ -52,11 +80,21 @@ groups:
   - name: muster-actors
     rules:
       - alert: MusterNodeDown
-        expr: up == 0 and on (job, instance) last_over_time(muster_cluster_serves[1d])
+        expr: >-
+          (up == 0 and on (job, instance) last_over_time(muster_cluster_serves[1d]))
+          and on (job) muster_cluster_serves == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The node {{ $labels.instance }} does not answer"
+      - alert: MusterNodeDown
+        expr: >-
+          (up == 0 and on (job, instance) last_over_time(muster_cluster_serves[1d]))
+          unless on (job) muster_cluster_serves == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "The node {{ $labels.instance }} does not answer"
+          summary: "The node {{ $labels.instance }} does not answer, and no other node serves"
       - alert: MusterKeyWithoutActor
         expr: >-
           sum by (job, name) (rate(muster_cluster_asks_total{outcome="no_actor"}[3m]))
@@ -70,7 +108,7 @@ groups:
           sum by (job, kind, name) (rate(muster_cluster_asks_total{outcome!~"answered|error"}[5m]))
           / sum by (job, kind, name) (rate(muster_cluster_asks_total[5m])) > 0.05
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the asks for {{ $labels.name }} get no answer"
       - alert: MusterMessagesReachNoActor
@@ -124,7 +162,7 @@ groups:
           sum by (job, kind, name) (rate(muster_cluster_requests_total{outcome!~"handled|error"}[5m]))
           / sum by (job, kind, name) (rate(muster_cluster_requests_total[5m])) > 0.05
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests for {{ $labels.name }} are refused, late or cut off"
       - alert: MusterRequestsWait
