@@ -256,7 +256,9 @@ void node_driver::send_for_agent(node_protocol::link_id link, const bytes& conte
       [this, message = grid_node::outgoing{link, node_protocol::agent_data{content}}] { links_->send(message); });
 }
 
-std::function<void(uuid)> node_driver::grid_changer() { return input_callback(&grid_node::node::handle_grid_changed); }
+std::function<void(uuid, uuid)> node_driver::grid_changer() {
+  return input_callback(&grid_node::node::handle_grid_changed);
+}
 
 void node_driver::close_for_agent(node_protocol::link_id link) {
   input_callback (&grid_node::node::handle_closed)(link, std::string{"it is of no use to the agent"});

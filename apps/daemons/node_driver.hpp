@@ -74,7 +74,7 @@ class node_driver {
   /// The locators of the replicas with which the node has sessions. Only the local locator calls it.
   [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> replica_locators(std::string_view preferred);
   /// Returns a function for `node::handle_grid_changed`. Any thread may call it while the driver exists.
-  [[nodiscard]] std::function<void(uuid)> grid_changer();
+  [[nodiscard]] std::function<void(uuid, uuid)> grid_changer();
   /// Blocks until all servers have stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
   /// Lets a slow `stop` say on standard error what it waits for, and kill the servers at a second Ctrl-C.

@@ -95,7 +95,7 @@ struct replica_storage final : registry::diverged_tail_files {
 
 /// The node that runs in the same process as a replica, if there is one.
 struct own_node {
-  std::function<void(uuid)> on_other_database{[](uuid) {}};  ///< see `registry::service::ports`
+  std::function<void(uuid, uuid)> on_other_database{[](uuid, uuid) {}};  ///< see `registry::service::ports`
   trust::revocations revoked{};
 };
 

@@ -80,7 +80,9 @@ void agent_process::handle_process_ended(const grid_node::process_ended& ended) 
   input(&node::handle_process_ended, ended);
 }
 
-void agent_process::handle_grid_changed(const uuid& database) { input(&node::handle_grid_changed, database); }
+void agent_process::handle_grid_changed(const uuid& former, const uuid& database) {
+  input(&node::handle_grid_changed, former, database);
+}
 
 void agent_process::keep_using_disk() {
   strand_.after(seconds{3}, [this] {

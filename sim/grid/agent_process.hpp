@@ -26,7 +26,7 @@ class agent_process {
   /// Ends, and leaves the programs running.
   void hand_over();
   void handle_process_ended(const grid_node::process_ended& ended);
-  void handle_grid_changed(const uuid& database);
+  void handle_grid_changed(const uuid& former, const uuid& database);
 
   /// What the agent answers from.
   [[nodiscard]] const muster::agents::knowledge& knowledge() const noexcept { return *knowledge_; }

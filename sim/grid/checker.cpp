@@ -92,7 +92,7 @@ void checker::on_published(machine& where) {
     return server->replica_name == grid_.machines[spare].replica_name || server->disk.database.term == copy.term;
   };
   if (copy.term.is_begun_by_copy() && std::ranges::all_of(grid_.servers(), follows_copy)) {
-    ledger_.give_up_all_but(copy.programs);
+    ledger_.keep_all_but(copy.programs);
   }
   if (state->accepts_changes && (!before || !before->accepts_changes || before->term != state->term)) {
     check_new_master(where);
@@ -129,8 +129,7 @@ void checker::check_new_master(const machine& master) {
                                    witness);
     }
     // The nodes "keep the programs that it lacks", but "a removal that the new master lacks is lost".
-    known.promise = promise::keeps_running;
-    if (known.wanted == 0 || !known.is_delivered) known.give_up();
+    known.leave_to_node();
   }
 }
 

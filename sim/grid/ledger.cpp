@@ -40,6 +40,13 @@ void ledger::give_up_all_but(const versions& chosen) {
   forgotten.clear();
 }
 
+void ledger::keep_all_but(const versions& stored) {
+  for (auto& [id, known] : programs) {
+    if (version_in(stored, id) != known.wanted) known.leave_to_node();
+  }
+  forgotten.clear();
+}
+
 void ledger::note_lost_database(const site& grid, const machine& server) {
   for (auto& [id, known] : programs) {
     const auto holds = [&, &name = id, wanted = known.wanted](const machine* holder) {
@@ -47,7 +54,7 @@ void ledger::note_lost_database(const site& grid, const machine& server) {
       return !holder->is_retired && stored.provenance == provenance::grid && !stored.term.is_none() &&
              version_in(stored.programs, name) == wanted;
     };
-    if (std::ranges::none_of(grid.servers(), holds)) known.give_up();
+    if (std::ranges::none_of(grid.servers(), holds)) known.leave_to_node();
   }
   // Machines "do follow the only replica that they know".
   for (const auto* one : grid.agents()) {

@@ -14,8 +14,8 @@ namespace muster::sim::grid {
 
 /// What the grid owes for the version of a program that the administrator has asked for last.
 enum class promise : std::uint8_t {
-  none,           ///< no master has acknowledged it, or it was given up, or it was lost with all its disks
-  keeps_running,  ///< it was acknowledged, but a replica that lacks it has become the master without force
+  none,           ///< no master has acknowledged it, or it was given up
+  keeps_running,  ///< it was acknowledged, but the replicas have lost it, or go on without it and without force
   full,
 };
 
@@ -38,6 +38,11 @@ struct ledger {
       promise = promise::none;
       is_delivered = false;
     }
+    /// The grid goes on without this change, but nobody has given it up.
+    void leave_to_node() noexcept {
+      if (promise == promise::none || wanted == 0 || !is_delivered) return give_up();
+      promise = promise::keeps_running;
+    }
   };
   using copies = std::map<node_index, version>;
 
@@ -56,6 +61,8 @@ struct ledger {
   void note_acknowledgement(const std::string& application, const copies& wanted, const uuid& database);
   /// The administrator has chosen this data over any other.
   void give_up_all_but(const versions& chosen);
+  /// The grid goes on with this data, and the nodes keep the other programs.
+  void keep_all_but(const versions& stored);
   /// Call it when the database of `server` has been destroyed or replaced.
   void note_lost_database(const site& grid, const machine& server);
   /// With `loses_grid`, the node no longer knows whom to believe.

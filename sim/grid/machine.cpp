@@ -99,8 +99,8 @@ void machine::launch() {
         around_, replica_name, options_,
         replica_process::callbacks{.on_published = std::bind_front(&machine::handle_published, this),
                                    .on_failure = std::bind_front(&machine::handle_failure, this),
-                                   .on_other_database = [this](uuid other) {
-                                     if (agent_) agent_->handle_grid_changed(other);
+                                   .on_other_database = [this](uuid former, uuid other) {
+                                     if (agent_) agent_->handle_grid_changed(former, other);
                                    }});
   }
   if (index() == spare) return;

@@ -56,6 +56,16 @@ result<std::vector<planned_change>> plan_changes(const config::app_command_line&
   return changes;
 }
 
+/// Whether a node keeps servers of this application, although the registry lacks them.
+bool has_kept_servers(const std::string& application, const grid_connection& grid) {
+  const auto is_its_own = [&](const json::value& kept) { return operate::field(kept, "application") == application; };
+  const auto nodes = grid.call_route("GET", {"nodes"});
+  return nodes && std::ranges::any_of(nodes->as_array(), [&](const json::value& node) {
+           const auto* kept = node.as_object().if_contains("kept_servers");
+           return kept != nullptr && std::ranges::any_of(kept->as_array(), is_its_own);
+         });
+}
+
 result<void> check_existence(const config::app_command_line& line, const planned_change& change) {
   if (change.before && line.verb == config::app_verb::add) {
     return fail(errc::already_exists, "application '{}' already exists; use muster app update to replace it",
@@ -101,6 +111,7 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
   // `catalog_copy` have the keys 1 to n, so continue from n + 1.
   std::uint64_t last_serial = catalog_copy.applications().size();
   for (const planned_change& change : changes) {
+    if (!change.before && !change.after && has_kept_servers(change.name, grid)) continue;
     std::vector<catalog::row> unused_rows;
     auto accepted = check_existence(line, change);
     if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, grid);

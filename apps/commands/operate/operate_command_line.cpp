@@ -43,8 +43,8 @@ constexpr auto operate_rows = std::to_array<operate_row>({
      "Run this command once, on the machine of any server agent, as root or as the agent's user. That agent becomes "
      "the master, and writes the first token to `admin-token` in its data directory. The command fails if any server "
      "agent already has data.\n"
-     "If all server agents have lost their data, restore a backup instead, because bootstrapping a new grid stops the "
-     "programs of the previous grid."},
+     "If all server agents have lost their data, the other machines keep their programs running. Restore a backup "
+     "afterwards, or deploy the programs again."},
     {"logs", "", "Show the output of all copies of a program.", "web -f",
      "With --follow, the output includes copies that start later.", "log"},
     {"servers", "list", "List servers with their state, uptime, restarts and last failure.", "--node node1"},

@@ -188,6 +188,9 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
 name_set assignments::settle_kept_servers(const catalog::state& before) {
   const auto& state = shared_.replica.catalog;
   const auto serial = shared_.replica.status.log_position.serial;
+  const auto has_changed = [&](const std::string& application) {
+    return state.find_application(application) != before.find_application(application);
+  };
   name_set receivers;
   for (const auto& node : grid_.current().missing_changes) {
     const std::string name{node.id()};
@@ -197,7 +200,7 @@ name_set assignments::settle_kept_servers(const catalog::state& before) {
       const auto* server = state.find_server(id);
       const auto& owner = server != nullptr ? server->entry.application : application_name;
       const auto* application = state.find_application(owner);
-      if (application == before.find_application(owner)) continue;
+      if (!has_changed(owner) && !has_changed(application_name)) continue;
       const bool has_moved = server != nullptr && server->entry.node != name;
       // A later step may deploy the server as it is kept.
       if (application != nullptr && application->rollout && !has_moved) continue;

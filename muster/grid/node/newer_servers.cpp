@@ -10,6 +10,8 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
   auto kept = message.is_complete ? grid.noted_servers() : std::set<std::string>{};
   for (const auto& [id, plan] : own) kept.insert(id);
   std::erase_if(kept, [&](const std::string& id) {
+    // A new database has no older versions: an operator has deployed whatever it has.
+    if (grid.is_inherited(id) && application_of.contains(id) && !source.is_restored) return true;
     // A master may drop a server that need not run, but it may not replace it with an older version.
     const bool matters =
         source.is_outdated || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);

@@ -76,9 +76,10 @@ void node::handle_closed(link_id link, const std::string& reason, instant now) {
   if (std::erase(notified_links_, link) == 0) sessions_.handle_closed(link, reason);
 }
 
-void node::handle_grid_changed(const uuid& database, instant now) {
+void node::handle_grid_changed(const uuid& former, const uuid& database, instant now) {
   shared_.now = now;
-  if (grid_.database() != database) grid_.join(database);
+  if (grid_.database() == database) return;
+  grid_.database() == former ? grid_.join(database) : grid_.join_with_servers(database);
 }
 
 void node::handle_message(link_id link, node_protocol::to_node message, instant now) {

@@ -39,8 +39,9 @@ class node {
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.
   void handle_closed(link_id link, const std::string& reason, instant now);
-  /// The replica in the node's own process has returned to its former grid, and takes the node along.
-  void handle_grid_changed(const uuid& database, instant now);
+  /// The replica in the node's own process has given up the database `former` with its servers, and takes the node
+  /// along.
+  void handle_grid_changed(const uuid& former, const uuid& database, instant now);
   /// Sets the load that the next `hello` and `pong` report.
   void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
   /// `wall_clock` is the time since 1970 at `now`. It only stamps conditions.

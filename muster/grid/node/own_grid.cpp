@@ -10,6 +10,8 @@ namespace muster::grid_node {
 namespace {
 
 constexpr std::size_t known_replicas_max = 128;
+/// The `server_history::changed_at` of an inherited server, which no change of this database has deployed.
+constexpr auto inherited_serial = std::numeric_limits<std::uint64_t>::max();
 
 bool has_all_hosts_of(const catalog::encoded_proxy& whole, const catalog::encoded_proxy& part) {
   const auto endpoints = ip_endpoints_of(whole.view());
@@ -63,9 +65,24 @@ void own_grid::join(const uuid& new_database) {
             .with("database", new_database)
             .with("message", fmt::format("the node leaves the grid with database {}", current_->database)));
   }
-  current_ = {.database = new_database, .configured = shared_.settings.locator_addresses};
+  node_protocol::known_grid joined{.database = new_database, .configured = shared_.settings.locator_addresses};
+  for (const auto& id : noted_servers()) {
+    if (!is_inherited(id)) continue;
+    (joined.servers ? *joined.servers : joined.servers.emplace()).changed_at[id] = inherited_serial;
+    joined.details.servers.insert(current_->details.servers.extract(id));
+  }
+  current_ = std::move(joined);
   replaced_.clear();
   file_.note_change();
+}
+
+void own_grid::join_with_servers(const uuid& new_database) {
+  for (const auto& id : noted_servers()) current_->servers->changed_at[id] = inherited_serial;
+  join(new_database);
+}
+
+bool own_grid::is_inherited(const std::string& server) const {
+  return current_->servers && !has_dropped(server) && current_->servers->changed_at.at(server) == inherited_serial;
 }
 
 void own_grid::set_replicas(std::vector<node_protocol::member> all, std::uint64_t term) {
@@ -125,7 +142,7 @@ replication::comparison own_grid::compare_with(const node_protocol::replica_stat
 bool own_grid::is_known_to(const authority& source, const std::string& server) const {
   if (source.overrules) return true;
   const auto& servers = current_->servers;
-  if (servers && servers->kept.contains(server)) return false;
+  if (is_inherited(server) || (servers && servers->kept.contains(server))) return false;
   const bool is_noted = servers && servers->changed_at.contains(server);
   return (is_noted ? servers->changed_at.at(server) : source.seen_up_to) <= source.known_up_to;
 }
@@ -145,7 +162,9 @@ void own_grid::note_servers(const node_protocol::assignment& message, const std:
   };
   auto earlier = message.is_complete ? std::exchange(changed_at, {}) : decltype(changed_at){};
   if (message.is_complete) still_kept = kept;
-  for (const auto& [id, application] : kept) changed_at[id] = serial;
+  for (const auto& [id, application] : kept) {
+    changed_at[id] = earlier.contains(id) && earlier.at(id) == inherited_serial ? inherited_serial : serial;
+  }
   for (const auto& id : message.dropped) forget(id);
   for (const auto& [id, service] : message.removed) {
     if (service.empty()) forget(id);
@@ -178,7 +197,7 @@ bool own_grid::is_last_plan(const descriptor::server_plan& plan) const {
 
 std::set<std::string> own_grid::noted_servers() const {
   std::set<std::string> out;
-  if (!current_->servers) return out;
+  if (!current_ || !current_->servers) return out;
   for (const auto& [id, serial] : current_->servers->changed_at) out.insert(id);
   return out;
 }
@@ -198,7 +217,7 @@ node_protocol::missing_changes own_grid::missing_changes(const replication::comp
   // A replica of another term may be all that clients reach, and may stay so. A slave that lags will catch up.
   const bool needs_names = is_outdated && !found.has_same_terms();
   for (const auto& [id, serial] : current_->servers->changed_at) {
-    if (serial <= found.fork.value()) continue;
+    if (serial <= found.fork.value() || serial == inherited_serial) continue;
     if (out.changed_servers.size() < node_protocol::missing_changes::names_max) out.changed_servers.push_back(id);
     if (needs_names) add_names(id);
   }

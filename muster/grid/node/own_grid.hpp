@@ -21,6 +21,7 @@ struct authority {
   std::uint64_t known_up_to{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t seen_up_to{0};  ///< how far the node had come before it chose this source
   bool overrules{false};        ///< an operator has given up whatever it lacks, so also `server_history::kept`
+  bool is_restored{false};      ///< its database comes from a backup, so its plans may be older than the node's
 };
 
 /// The grid to which a machine belongs: a database, the replicas that have it, and what the machine has seen of its
@@ -31,8 +32,11 @@ class own_grid {
 
   /// Nothing until the node has met its first replica.
   [[nodiscard]] std::optional<uuid> database() const;
-  /// Forgets the former grid.
+  /// Forgets the former grid, and the servers that it has deployed.
   void join(const uuid& new_database);
+  /// Like `join`, but nobody has given up the former grid's servers. They are *inherited* until a source names them.
+  void join_with_servers(const uuid& new_database);
+  [[nodiscard]] bool is_inherited(const std::string& server) const;
   /// The master's list replaces the node's, so that a replica which was forgotten no longer counts. But a master
   /// may never have met a replica, so it can drop only one that it has listed in its own `term`.
   void set_replicas(std::vector<node_protocol::member> all, std::uint64_t term);

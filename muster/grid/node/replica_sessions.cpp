@@ -33,6 +33,13 @@ std::uint64_t chosen_term_of(const node_protocol::replica_status& replica) {
   return found == replica.terms.rend() ? replica.log_position.term : found->number;
 }
 
+/// Whether the replica is, or follows, a master that an operator has forced. A database's first term does not count.
+bool has_forced_master(const node_protocol::replica_status& replica) {
+  if (replica.terms.empty() || (!replica.is_master && replica.replicas.size() < 2)) return false;
+  const replication::term last{replica.terms.back().number, replica.terms.back().id};
+  return last.number > 1 && last.origin() == replication::term_origin::decision;
+}
+
 std::string endpoints_of(const catalog::encoded_proxy& proxy) { return catalog::endpoints_text(proxy.view()); }
 
 }  // namespace
@@ -158,12 +165,14 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
   if (!message.is_complete && (awaits_complete_assignment_ || was_source_outdated_)) return std::nullopt;
   const auto found = grid_.compare_with(peer.status);
   authority granted{.is_outdated = is_outdated(peer), .seen_up_to = grid_.history().serial};
-  if (granted.is_outdated || found.shortfall == shortfall::by_promotion) {
-    granted.known_up_to = found.fork.value();
-  } else {
-    // A source that lags or is a copy, and is not outdated, is all that is left of the grid.
-    granted.overrules = found.overrules || found.shortfall == shortfall::lag || found.shortfall == shortfall::by_copy;
-  }
+  granted.is_restored = std::ranges::any_of(peer.status.terms, &node_protocol::term_start::is_begun_by_copy);
+  const bool has_history = !grid_.history().terms.empty();  // not if the node has just joined this database
+  // The changes of a lone copy are no shortfall, but a second restore must not stop their programs either.
+  const bool lacks_changes = found.shortfall == shortfall::none
+                                 ? granted.is_restored && found.fork.value() < granted.seen_up_to
+                                 : found.shortfall != shortfall::given_up;
+  if (granted.is_outdated || lacks_changes) granted.known_up_to = found.fork.value();
+  granted.overrules = !granted.is_outdated && (has_history ? found.overrules : has_forced_master(peer.status));
   awaits_complete_assignment_ = false;
   was_source_outdated_ = granted.is_outdated;
   if (applied_position_ && applied_position_->database != message.log_position.database) latest_term_ = 0;
@@ -293,7 +302,7 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
     }
   }
   if (peer.is_named && keepers.empty()) {
-    grid_.join(database);
+    grid_.join_with_servers(database);
     return true;
   }
   if (peer.is_named) {

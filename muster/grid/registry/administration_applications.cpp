@@ -30,6 +30,17 @@ result<const catalog::application*> find_application(const published_state& stat
   return fail(errc::not_found, "no application is named `{}'", name);
 }
 
+/// Whether nodes keep servers of an application that the database lacks.
+bool is_only_kept(const published_state& state, const std::string& name) {
+  if (state.view.state.find_application(name) != nullptr) return false;
+  for (const auto& node : state.nodes.missing_changes) {
+    for (const auto& [server, application] : node.value->kept_servers) {
+      if (application == name) return true;
+    }
+  }
+  return false;
+}
+
 result<void> check_no_running_rollout(const published_state& state, const std::string& name) {
   const auto* application = state.view.state.find_application(name);
   const auto user = application != nullptr ? state.user_of_running_rollout(*application) : std::nullopt;
@@ -140,7 +151,18 @@ void administration::update_application(const requester& caller, IceGrid::Applic
 }
 
 void administration::remove_application(const requester& caller, const std::string& name, done answer) {
-  change_application(caller, name, catalog::remove_application{name}, /*policy=*/{}, std::move(answer));
+  const auto remove = [weak = weak_from_this(), caller, name,
+                       answer = std::move(answer)](const admin_result<void>& prepared) {
+    if (!prepared) return answer(prepared);
+    const auto self = weak.lock();
+    if (!self) return answer(refuse({errc::unavailable, "this replica is shutting down"}));
+    self->change_application(caller, name, catalog::remove_application{name}, /*policy=*/{}, answer);
+  };
+  if (!is_only_kept(*ports_.service.current(), name)) return remove({});
+  // Only a committed change of its application stops a kept server, so deploy the application without servers first.
+  IceGrid::ApplicationDescriptor without_servers;
+  without_servers.name = name;
+  add_application(caller, std::move(without_servers), /*policy=*/{}, remove);
 }
 
 void administration::instantiate_server(const requester& caller, const std::string& application,

@@ -222,7 +222,8 @@ void service::turn() {
 void service::follow_role(instant now) {
   const auto& replica = driver_.replica();
   if (const auto database = replica.history().database; driver_.is_serving() && database != served_database_) {
-    if (!std::exchange(served_database_, database).is_none()) on_other_database_(database);
+    const auto former = std::exchange(served_database_, database);
+    if (!former.is_none()) on_other_database_(former, database);
   }
   if (awaits_founding_ != replica.awaits_founding()) {
     awaits_founding_ = !awaits_founding_;

@@ -83,8 +83,8 @@ class service {
     arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
     kept_file roster{};
     trust_ports trust{};
-    /// Called on the strand when the replica has given up its database for another one.
-    std::function<void(uuid)> on_other_database{[](uuid) {}};
+    /// Called on the strand when the replica has given up the first database for the second.
+    std::function<void(uuid, uuid)> on_other_database{[](uuid, uuid) {}};
   };
 
   using change_done = replication_driver::change_done;
@@ -209,7 +209,7 @@ class service {
   transport& peers_;
   listener& listener_;
   std::function<void()> on_services_changed_;
-  std::function<void(uuid)> on_other_database_;
+  std::function<void(uuid, uuid)> on_other_database_;
 
   audit_trail audit_;
   end_recorder ends_;

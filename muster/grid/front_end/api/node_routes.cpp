@@ -44,6 +44,12 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
   out["version"] = text_or_null(condition.daemon.version);
   out["host"] = text(node->facts.hostname);
   if (node->runs_programs) out["runs_programs"] = *node->runs_programs;
+  if (const auto* missing = grid.missing_changes.get(name); missing != nullptr && !(*missing)->kept_servers.empty()) {
+    auto& kept = out["kept_servers"].emplace_array();
+    for (const auto& [server, application] : (*missing)->kept_servers) {
+      kept.emplace_back(json::object{{"application", text(application)}, {"server", text(server)}});
+    }
+  }
   return out;
 }
 
