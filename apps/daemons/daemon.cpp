@@ -92,6 +92,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     const auto fit = signal == SIGUSR2 ? examine_successor(description, program, process_lifetime) : result<void>{};
     if (!fit) {
       log.write(event{severity::error, "reload_refused"}.with("message", fit.error().message));
+      process_lifetime.refuse_reload(fit.error().message);
       return os::notify_status(service_status(description, "was refused: " + fit.error().message));
     }
     if (signal == SIGINT && wants_stop) process_lifetime.set_is_interrupted_again();
@@ -167,6 +168,16 @@ void lifetime::hang_up() {
   const std::lock_guard lock{mutex_};
   has_missed_hangup_ = !on_hangup_;
   if (on_hangup_) on_hangup_();
+}
+
+void lifetime::on_reload_refused(std::function<void(std::string)> handler) {
+  const std::lock_guard lock{mutex_};
+  on_reload_refused_ = std::move(handler);
+}
+
+void lifetime::refuse_reload(const std::string& reason) {
+  const std::lock_guard lock{mutex_};
+  if (on_reload_refused_) on_reload_refused_(reason);
 }
 
 std::string lifetime::wait() {

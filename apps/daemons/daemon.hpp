@@ -34,6 +34,9 @@ class lifetime {
   /// Sets what SIGHUP does; `handler` must not block. A signal that has come without a handler is passed to it at once.
   void on_hangup(std::function<void()> handler);
   void hang_up();
+  /// `handler` gets the reason for each rejected reload, and must not block.
+  void on_reload_refused(std::function<void(std::string)> handler);
+  void refuse_reload(const std::string& reason);
   /// A reload to an unusable certificate is rejected, unless the running daemon has one already.
   void set_has_unusable_certificate(bool has_one) noexcept { has_unusable_certificate_ = has_one; }
   [[nodiscard]] bool has_unusable_certificate() const noexcept { return has_unusable_certificate_; }
@@ -53,6 +56,7 @@ class lifetime {
   std::condition_variable changed_;
   std::optional<std::string> end_reason_;
   std::function<void()> on_hangup_;
+  std::function<void(std::string)> on_reload_refused_;
   bool has_missed_hangup_{false};
   std::atomic<bool> has_unusable_certificate_{false};
   std::atomic<bool> is_interrupted_again_{false};

@@ -147,6 +147,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   if (local_locator_ != nullptr) search_->ask_all_locators();
   if (collocated_locator) add_collocated_locator(collocated_locator);
   add_known_locators(communicator);
+  lifetime_.on_reload_refused(input_callback(&node::handle_reload_refused));
   calls_.emplace(communicator, std::move(users));
   condition_.emplace(probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()},
                                                        std::move(certificate_warning)},

@@ -74,6 +74,7 @@ node_process::node_process(config::node_settings settings, config::property_map 
 
 node_process::~node_process() {
   lifetime_.on_hangup(nullptr);
+  lifetime_.on_reload_refused(nullptr);
   if (registry_) registry_->leave_rollouts();
   if (agent_) agent_->driver().say_farewell();
   driver_.stop();

@@ -130,6 +130,16 @@ class RefusalTest(test_agent.AgentTest):
         self.assertIn(reason, agent.log().split("event=reload_refused")[-1])
         self.assertEqual(agent.request("GET", "/v1/agent/services")[0], 200)
 
+    def test_the_status_does_not_omit_a_rejected_reload(self):
+        agent = self.grid.add_server("a").start()
+        agent.properties = {"IceGrid.Node.UserAccounts": "/no/such/file"}
+        self.assert_refused_reload(agent, "/no/such/file")
+        agent.wait_for(lambda: "reload_refused" in agent.muster("status"), "shows the problem")
+        self.assertIn("/no/such/file", agent.muster("status"))
+        agent.properties = {}
+        agent.reload()
+        agent.wait_for(lambda: "reload_refused" not in agent.muster("status"), "shows it no longer")
+
     def test_what_the_new_process_would_refuse_does_not_end_the_old_one(self):
         folder = self.grid.certificate("a", "--server")
         agent = self.grid.add_server("a", "--tls", folder).start()

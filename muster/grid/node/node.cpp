@@ -282,6 +282,11 @@ void node::handle_condition(node_protocol::daemon_condition condition, instant n
   for (const auto& [id, record] : servers_) advance(id);
 }
 
+void node::handle_reload_refused(std::string reason, instant now) {
+  shared_.now = now;
+  reload_refusal_ = std::move(reason);
+}
+
 void node::handle_usage(const node_protocol::usage_report& usage, instant now) {
   shared_.now = now;
   for (const auto link : sessions_.open_links()) {
@@ -440,7 +445,7 @@ void node::send_reports() {
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
-  node_protocol::node_condition condition{condition_, shared_.drained_at.has_value()};
+  node_protocol::node_condition condition{condition_, shared_.drained_at.has_value(), reload_refusal_};
   if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
     condition.daemon.disk_warning =
         fmt::format("{}the node is stuck in a file, or in the start of a server", node_protocol::disk_failure_lead);
@@ -449,6 +454,7 @@ void node::send_reports() {
   for (const auto link : links) {
     const auto version = sessions_.version_of(link);
     changes.node = version >= node_protocol::version_with_conditions ? std::optional{condition} : std::nullopt;
+    if (changes.node && version < node_protocol::version_with_reload_refusal) changes.node->reload_refusal.clear();
     changes.runs_programs =
         version >= node_protocol::version_with_agents ? std::optional{shared_.settings.runs_programs} : std::nullopt;
     changes.has_warnings = version >= node_protocol::version_with_warnings;

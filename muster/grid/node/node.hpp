@@ -49,6 +49,8 @@ class node {
     shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
   }
   void handle_condition(node_protocol::daemon_condition condition, instant now);
+  /// The node reports this until its process ends.
+  void handle_reload_refused(std::string reason, instant now);
   /// Passes it on to the replicas.
   void handle_usage(const node_protocol::usage_report& usage, instant now);
 
@@ -147,6 +149,7 @@ class node {
   host_watch host_;
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;
+  std::string reload_refusal_;
   node_protocol::node_condition reported_condition_;
   drain_queue drains_;
   start_checks checks_{shared_};

@@ -56,6 +56,9 @@ struct daemon_condition {
 struct node_condition {
   daemon_condition daemon{};
   bool is_drained{false};
+  /// Why this process has last rejected a reload. Only with `version_with_reload_refusal`; it ends the report, and is
+  /// left out if it is empty.
+  std::string reload_refusal{};
 
   friend bool operator==(const node_condition&, const node_condition&) = default;
 };

@@ -54,7 +54,8 @@ class message_writer : public record_writer<message_writer> {
   void put(const report& message) {
     put(message.servers);
     if (!message.node) return;
-    put(*message.node);
+    put(message.node->daemon);
+    put(message.node->is_drained);
     for (const auto& server : message.servers) put<server_condition>(server.condition);
     if (!message.runs_programs) return;
     put(*message.runs_programs);
@@ -66,6 +67,7 @@ class message_writer : public record_writer<message_writer> {
     put(message.has_ends);
     for (const auto& server : message.servers) put<unplanned_ends>(server.ends);
     for (const auto& server : message.servers) put(server.port.named);
+    if (!message.node->reload_refusal.empty()) put(message.node->reload_refusal);
   }
 };
 
@@ -131,7 +133,9 @@ class message_reader : public record_reader<message_reader> {
   void get(report& message) {
     get(message.servers);
     if (in_.at_end()) return;
-    get(message.node.emplace());
+    auto& condition = message.node.emplace();
+    get(condition.daemon);
+    get(condition.is_drained);
     for (auto& server : message.servers) get<server_condition>(server.condition);
     if (in_.at_end()) return;
     get(message.runs_programs.emplace());
@@ -145,6 +149,9 @@ class message_reader : public record_reader<message_reader> {
     require(message.has_ends);
     for (auto& server : message.servers) get<unplanned_ends>(server.ends);
     for (auto& server : message.servers) get(server.port.named);
+    if (in_.at_end()) return;
+    get(condition.reload_refusal);
+    require(!condition.reload_refusal.empty());
   }
 };
 

@@ -182,6 +182,14 @@ TEST(wire, version_8_has_usage_unplanned_ends_and_named_ports) {
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
 }
 
+TEST(wire, version_9_ends_a_report_with_a_refused_reload) {
+  const report sent{
+      .node = node_condition{.reload_refusal = "r"}, .runs_programs = true, .has_warnings = true, .has_ends = true};
+  const auto expected = tests::golden("nodes-9")["report"];
+  EXPECT_EQ(encode(sent), expected);
+  EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).node, sent.node);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},

@@ -25,7 +25,7 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 8;
+inline constexpr std::uint32_t version_newest = 9;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
 /// answers assignments in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
@@ -51,6 +51,7 @@ inline constexpr std::uint32_t version_with_standing = 8;
 inline constexpr std::uint32_t version_with_usage = 8;
 inline constexpr std::uint32_t version_with_start_checks = 8;
 inline constexpr std::uint32_t version_with_named_ports = 8;
+inline constexpr std::uint32_t version_with_reload_refusal = 9;
 
 /// A node finds a replica of its grid within this time after that has begun to serve. So a starting replica awaits its
 /// nodes for as long, before it answers for them or is promoted.

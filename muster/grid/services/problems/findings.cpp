@@ -180,6 +180,12 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
   if (auto lost = find_lost_revocation(name, grid)) out.push_back(*std::move(lost));
   if (const auto* node = grid.nodes.find(name); node != nullptr && node->condition) {
     add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
+    if (const auto& reason = node->condition->reload_refusal; !reason.empty()) {
+      out.push_back(
+          {kind::reload_refused,
+           fmt::format("node '{}' runs as before, because it has rejected a reload: {}; fix that, and reload it again",
+                       name, reason)});
+    }
     if (is_needed && !node->may_run_programs) {
       out.push_back({kind::installation_failed,
                      fmt::format("node '{}' has servers, but its certificate lets it run no programs", name)});
@@ -288,7 +294,7 @@ std::string with_output(const std::string& message, std::string_view output) {
 
 std::string_view without_secrets(std::string_view message) {
   message = message.substr(0, message.find(output_lead));
-  for (const std::string_view lead : {" is invalid:", " be installed:"}) {
+  for (const std::string_view lead : {" is invalid:", " be installed:", " rejected a reload:"}) {
     const auto found = message.find(lead);
     if (found != std::string_view::npos) message = message.substr(0, found + lead.size() - 1);
   }

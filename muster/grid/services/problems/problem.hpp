@@ -33,6 +33,7 @@ enum class kind : std::uint8_t {
   certificate_unusable,
   certificate_expiring,
   revocation_missing,
+  reload_refused,
   installation_failed,
   server_start_failed,
   server_crashing,
@@ -49,9 +50,9 @@ inline constexpr auto kind_names = std::to_array<std::string_view>(
      "rollout_interrupted", "node_down",           "node_never_connected", "agent_missing",
      "address_lost",        "other_grid",          "name_conflict",        "servers_kept",
      "disk_failing",        "disk_filling",        "certificate_unusable", "certificate_expiring",
-     "revocation_missing",  "installation_failed", "server_start_failed",  "server_crashing",
-     "server_check_failed", "group_unavailable",   "removal_paused",       "service_unavailable",
-     "icegrid_move"});
+     "revocation_missing",  "reload_refused",      "installation_failed",  "server_start_failed",
+     "server_crashing",     "server_check_failed", "group_unavailable",    "removal_paused",
+     "service_unavailable", "icegrid_move"});
 static_assert(kind_names.size() == static_cast<std::size_t>(kind::icegrid_move) + 1);
 
 [[nodiscard]] constexpr std::string_view to_string(kind value) {
