@@ -141,7 +141,7 @@ bool remedies::follow(const problems::problem& shown, machine& reporter, machine
     };
     const auto stranger = std::ranges::find_if(grid_.servers(), differs);
     stranger != grid_.servers().end() ? admin_.copy_master(**stranger) : admin_.leave_grid(subject);
-  } else if (subject.is_retired && mentions(shown.message, "forget")) {
+  } else if (subject.is_retired && (shown.kind == slave_missing || mentions(shown.message, "forget"))) {
     admin_.forget(*master, subject);
   } else if (&reporter == master && (subject.is_retired ? shown.kind == node_down || shown.kind == node_never_connected
                                                         : shown.kind == servers_kept)) {

@@ -140,6 +140,24 @@ class ProblemTest(OperatorTest):
                       Muster__Registry__LMDB__MapWarnPercent=1).start()
         self.wait_filling()
 
+    def test_the_status_does_not_suggest_forgetting_a_slave_whose_disk_is_full(self):
+        self.start_grid(has_slave=True)
+        full = self.grid.add("full").start(prefix=("prlimit", "--fsize=2097152", "env", "--ignore-signal=XFSZ"))
+        for number in range(8):
+            large = application(f"large{number}")
+            large.description = "x" * 400_000
+            self.admin.addApplication(large)
+
+        def message_at(replica):
+            return self.problems("-r", replica)["slave_missing full"]
+        for replica in (self.master.name, self.slave.name):
+            wait_until(lambda: "is full" in (text := message_at(replica)) and "forget" not in text, "it says why")
+        full.stop()
+        full.start()
+        self.wait_problems()
+        full.stop()
+        wait_until(lambda: "forget" in message_at("Master"), "the disk is no longer the cause")
+
     def wait_filling(self):
         wait_until(lambda: any(problem["kind"] == "disk_filling" for problem in self.json("status")["problems"]),
                    "the disk is a problem")

@@ -296,6 +296,7 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
   if (master != nullptr) {
     for (const auto& [name, refusal] : master->slaves)
       view_of(name, refusal.empty() ? missing : active).refusal = refusal;
+    for (const auto& name : master->full_slaves) view_of(name, missing).is_full = true;
   }
   for (const auto& [name, text] : (master != nullptr ? *master : own_endpoints_).disputes) {
     view_of(name, active).dispute = text;

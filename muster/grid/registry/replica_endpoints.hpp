@@ -35,6 +35,9 @@ struct replica_endpoints {
   trust::revocations revoked{};                   ///< releases before 0.5.0 send none
   /// The first of `diverged_tail_files::find_undecided`. Releases before 0.6.0 send none.
   std::string undecided_tail{};
+  /// The slaves that have no space for changes. A slave names itself, and its master repeats that for the others.
+  /// Releases up to 0.7.0 send none.
+  std::vector<std::string> full_slaves{};
   /// Of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
   std::vector<std::string> rollout_ids{};
 };

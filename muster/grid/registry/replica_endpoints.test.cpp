@@ -47,6 +47,9 @@ TEST(the_endpoints_of_a_replica, have_the_golden_bytes_with_each_appended_part) 
 
   sample.disputes = {{"x", "y"}};
   expect_golden_endpoints("with_disputes", sample);
+
+  sample.full_slaves = {"s"};
+  EXPECT_EQ(decode_replica_endpoints(encode(sample)).value().full_slaves, sample.full_slaves);
 }
 
 }  // namespace

@@ -260,22 +260,30 @@ void service::follow_services() {
 void service::announce_members(instant now) {
   const auto& replica = driver_.replica();
   std::map<std::string, std::string> slaves;
+  std::vector<std::string> full_slaves;
+  const auto state = current();
+  if (state->role == replication::role::slave && replica.has_storage_trouble()) full_slaves.push_back(name_);
   if (replica.accepts_changes()) {
     slaves = replica.recent_refusals(now);
     for (const auto& known : replica.known_replicas()) {
       if (known.name != name_) slaves.try_emplace(known.name);
+      if (state->replicas->find(known.name) != nullptr) continue;
+      const auto told = decode_replica_endpoints(known.endpoints);
+      if (told && std::ranges::count(told->full_slaves, known.name) != 0) full_slaves.push_back(known.name);
     }
   }
   const auto& roster = agents_.roster().summary();
   auto disputes = replica.open_disputes(now);
   const auto& announced = publisher_.own_endpoints();
   if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes &&
-      trust_.revoked() == announced.revoked && driver_.undecided_tail() == announced.undecided_tail) {
+      trust_.revoked() == announced.revoked && driver_.undecided_tail() == announced.undecided_tail &&
+      full_slaves == announced.full_slaves) {
     return;
   }
   auto endpoints = announced;
   endpoints.disputes = std::move(disputes);
   endpoints.slaves = std::move(slaves);
+  endpoints.full_slaves = std::move(full_slaves);
   endpoints.roster = roster;
   endpoints.revoked = trust_.revoked();
   endpoints.undecided_tail = driver_.undecided_tail();

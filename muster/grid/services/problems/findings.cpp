@@ -111,6 +111,10 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing && observer == own_address::lost) {
     add(kind::slave_missing, fmt::format("is not connected, {}", lost_address_cause));
+  } else if (replica.presence == replica_presence::missing && replica.is_full) {
+    add(kind::slave_missing,
+        "has left the master, because its disk or its database is full; see "
+        "docs/guide/recovery.md#the-disk-or-the-database-is-full");
   } else if (replica.presence == replica_presence::missing) {
     const std::string_view hint =
         replica.may_ignore_copy && replica.refusal.empty()

@@ -32,6 +32,7 @@ struct replica_view {
   bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
   std::string lost_address{};          ///< its machine no longer has it; a replica knows this only of itself
+  bool is_full{false};                 ///< see `replica_endpoints::full_slaves`
 };
 
 /// A replica that has lost its address cannot tell whether the machines that it misses are gone.
