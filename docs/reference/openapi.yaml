@@ -926,6 +926,10 @@ components:
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
         runs_programs: {type: [boolean, "null"], description: Null if the node is down or too old to say.}
+        kept_servers:
+          type: array
+          description: The servers of the problem `servers_kept`. Absent if there are none.
+          items: {type: object, properties: {application: {type: string}, server: {type: string}}}
         address: {type: string}
         system: {type: string}
         processors: {type: integer}

@@ -73,6 +73,21 @@ class RestoredServerTest(FoundedGridTest):
         self.wait_roles(self.slave, a="slave", b="master")
         self.assertTrue(is_alive(self.later_pid))
 
+    def test_a_second_restore_of_the_only_server_does_not_stop_what_was_deployed_after_the_first(self):
+        def restore_and_expect(name):
+            self.founder.kill()
+            self.restore_on(self.founder)
+            self.founder.start()
+            wait_until(lambda: f"'{name}-1' of application" in self.founder.muster("status"), "the program is kept")
+        self.slave.stop()
+        wait_until(lambda: self.founder.muster("replicas", "forget", "b"), "a is the only replica")
+        shutil.rmtree(self.folder / "backup")
+        muster("db", "backup", self.founder.data / "registry", self.folder / "backup")
+        for name in ("first", "second"):
+            pid = self.deploy(name)
+            restore_and_expect(name)
+            self.assertTrue(is_alive(pid))
+
     def test_the_nodes_follow_when_all_servers_are_restored_and_the_operator_has_a_token(self):
         for machine in (self.founder, self.slave):
             machine.kill()
@@ -80,6 +95,9 @@ class RestoredServerTest(FoundedGridTest):
         shutil.rmtree(self.slave.data)
         self.founder.start(wait=False).wait_log("event=term_begun replica=a serial=2")
         self.slave.start()
+        self.wait_problems(self.founder, "servers_kept")
+        self.assertTrue(is_alive(self.later_pid))
+        self.founder.muster("app", "remove", "later")
         self.agent.wait_for(lambda: not is_alive(self.later_pid), "has stopped the program that the backup lacks")
         self.assertNotEqual(self.founder.token, self.token)
         self.deploy("after")

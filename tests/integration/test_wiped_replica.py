@@ -24,6 +24,10 @@ class WipedMasterTest(OperatorTest):
         replica.kill()
         shutil.rmtree(replica.database)
 
+    def wait_kept(self):
+        self.wait_problems("servers_kept node1")
+        self.assertTrue(is_alive(self.pid))
+
     def test_an_emptied_master_does_not_stop_the_servers_and_both_grids_name_the_remedy(self):
         self.wipe(self.master)
         self.master.start()
@@ -55,6 +59,9 @@ class WipedMasterTest(OperatorTest):
         self.wait_problems("other_grid node1")
         self.assertTrue(is_alive(self.pid))
         self.slave.start()
+        self.wait_kept()
+        self.assertEqual(self.ask("real.Hello"), "real")
+        self.muster("app", "remove", "app")
         self.wait_event("real", "ended")
         self.wait_problems()
 
@@ -65,6 +72,9 @@ class WipedMasterTest(OperatorTest):
         self.node.wait_up(self.master)  # the ping follows the new list of replicas
         self.wipe(self.master)
         self.master.start()
+        self.wait_kept()
+        self.master.stop()
+        self.master.start("--force")
         self.wait_event("real", "ended")
 
     def test_an_operator_makes_the_node_leave(self):
