@@ -56,9 +56,10 @@ net::certificate_needs certificate_needs_of(const config::node_settings& setting
 std::string to_warning(const cluster::certificate_status& status) {
   using enum cluster::certificate_status::verdict;
   if (status.found == valid) return {};
-  const bool is_about_dates = status.found == expiring || status.found == lapsed;
+  const auto lead =
+      status.found == lapsed ? node_protocol::lapsed_certificate_lead : node_protocol::unusable_certificate_lead;
   return fmt::format("{}{}; then reload an agent or a node, or restart a registry if Ice uses the certificate",
-                     is_about_dates ? "" : node_protocol::unusable_certificate_lead, status.message);
+                     status.found == expiring ? "" : lead, status.message);
 }
 
 }  // namespace muster::apps

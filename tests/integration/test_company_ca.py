@@ -63,6 +63,13 @@ class CompanyCATest(test_agent.AgentTest):
         self.assertTrue(self.admits_at_server_endpoints(master, files))
         self.assertNotIn("certificate", master.muster("status"))
 
+    def test_a_slave_whose_certificate_has_expired_does_not_replace_a_working_master(self):
+        master = self.start_alone("a").wait_joined()
+        self.grid.add_server("b", master, "--tls", self.ca.issue("b", ends=15 / 86400)).start()
+        self.wait_problem(master, "has expired")
+        self.assertIn("replace its certificate", master.muster("replicas", "promote", "b", status=1))
+        self.assertRegex(master.muster("replicas", "list"), r"a +master")
+
     def test_a_second_ou_or_another_ca_gives_no_role(self):
         server = self.start_alone("a").wait_joined()
         self.assertTrue(self.admits_at_server_endpoints(server, self.ca.issue("x", "/OU=agent/OU=Platform")))

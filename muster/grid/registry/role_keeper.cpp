@@ -10,6 +10,25 @@
 #include "muster/grid/node/protocol/histories.hpp"
 
 namespace muster::registry {
+namespace {
+
+/// Fails if a working master would resign for a slave that cannot do its job.
+result<void> check_fit_to_succeed(const published_state& state, const std::string& name) {
+  const auto* const successor = state.replicas->find(name);
+  if (!state.is_writable() || successor == nullptr || name == state.master_name) return {};
+  const auto& condition = successor->condition;
+  if (condition.has_failing_disk()) {
+    return fail(errc::conflict,
+                "'{}' stays a slave, because it could not store changes ({}); repair its disk, or use --force", name,
+                condition.disk_warning);
+  }
+  // Its open connections still work, but the other slaves would need new ones.
+  if (!condition.has_invalid_certificate()) return {};
+  return fail(errc::conflict, "'{}' stays a slave until you replace its certificate or use --force, because {}", name,
+              condition.certificate_warning);
+}
+
+}  // namespace
 
 void role_keeper::turn(instant now) {
   const auto& replica = ports_.driver.replica();
@@ -65,13 +84,8 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
       !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
     return answer(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
   }
-  // The master would resign, and its successor could not store the new term.
-  const auto state = ports_.publisher.current();
-  const auto* const successor = state->replicas->find(name);
-  if (!force && state->is_writable() && successor != nullptr && successor->condition.has_failing_disk()) {
-    return answer(fail(errc::conflict,
-                       "'{}' stays a slave, because it could not store changes ({}); repair its disk, or use --force",
-                       name, successor->condition.disk_warning));
+  if (const auto fit = check_fit_to_succeed(*ports_.publisher.current(), name); !fit && !force) {
+    return answer(fail(fit.error()));
   }
   if (!force && would_replace_master(name)) {
     if (const auto checked = check_against_nodes(); !checked) return answer(fail(checked.error()));
@@ -159,8 +173,9 @@ void role_keeper::hand_over(int attempts, done answer) {
     const auto& replica = ports_.driver.replica();
     const auto record = replica.status().record;
     if (!record || record->is_paused) return answer({});
-    const auto successor = std::ranges::find_if(
-        record->slaves, [&](const auto& slave) { return replica.slave_peer(slave.name).has_value(); });
+    const auto successor = std::ranges::find_if(record->slaves, [&](const auto& slave) {
+      return replica.slave_peer(slave.name) && check_fit_to_succeed(*ports_.publisher.current(), slave.name);
+    });
     if (successor == record->slaves.end()) return answer({});
     // At a master, force only overrides open orders to rejoin, which would end with this process anyway.
     ports_.driver.promote(successor->name, /*force=*/true, [this, attempts, answer](const auto& outcome) {

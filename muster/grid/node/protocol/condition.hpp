@@ -41,6 +41,8 @@ inline constexpr duration disk_patience = std::chrono::seconds{10};
 inline constexpr std::string_view disk_failure_lead = "a disk fails: ";
 /// A warning about a certificate begins with these words unless it is about dates.
 inline constexpr std::string_view unusable_certificate_lead = "the certificate is unusable: ";
+/// It begins with these words if a certificate of the chain has expired, or is not valid yet.
+inline constexpr std::string_view lapsed_certificate_lead = "new connections fail: ";
 
 /// Describes a node or a replica. A warning is one sentence, or empty.
 struct daemon_condition {
@@ -49,6 +51,10 @@ struct daemon_condition {
   std::string certificate_warning{};
 
   [[nodiscard]] bool has_failing_disk() const noexcept { return disk_warning.starts_with(disk_failure_lead); }
+  [[nodiscard]] bool has_invalid_certificate() const noexcept {
+    return certificate_warning.starts_with(unusable_certificate_lead) ||
+           certificate_warning.starts_with(lapsed_certificate_lead);
+  }
 
   friend bool operator==(const daemon_condition&, const daemon_condition&) = default;
 };

@@ -39,6 +39,14 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
     return succeed_holder(slave, fmt::format("master '{}' {}", record.holder.name, fate), random);
   };
   const bool has_followed_holder = record.term == slave.self.history.terms.current();
+  const bool has_new_holder = !has_followed_holder && !slave.is_expired && record.holder != listing_of(slave.self);
+  if (slave.reason == election_reason::promotion && has_new_holder) {
+    // This promotion may have arrived during another one, when no replica was the master for a moment.
+    if (!slave.others) return std::nullopt;
+    if (std::ranges::count(*slave.others, record.holder, listing_of) != 0) {
+      return fail(errc::conflict, "'{}' is being promoted; try again", record.holder.name);
+    }
+  }
   if (slave.reason == election_reason::promotion && would_stop_working_grid(slave)) {
     return fail(errc::conflict,
                 "master '{}' may still be working, and this replica reaches too few slaves to accept changes "

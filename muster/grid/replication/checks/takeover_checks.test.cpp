@@ -57,6 +57,18 @@ TEST_F(a_candidate, without_the_required_slaves_does_not_replace_a_working_maste
   EXPECT_TRUE(check_claim(slave, random).value());
 }
 
+TEST_F(a_candidate, does_not_depose_the_winner_of_a_simultaneous_promotion_unless_that_is_gone) {
+  is_expired = false;
+  record->term = {4, uuid::random(random)};
+  EXPECT_EQ(verdict(election_reason::promotion), "5 b a");
+  auto& winner = others->emplace_back();
+  winner.name = "a";
+  winner.disk = record->holder.disk;
+  EXPECT_EQ(verdict(election_reason::promotion), "'a' is being promoted; try again");
+  others.reset();
+  EXPECT_EQ(verdict(election_reason::promotion), "waits");
+}
+
 TEST_F(a_candidate, with_another_disk_needs_force) {
   self.disk = uuid::random(random);
   EXPECT_THAT(verdict(election_reason::promotion), ::testing::HasSubstr("--force"));

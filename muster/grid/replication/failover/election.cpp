@@ -75,6 +75,12 @@ bool election::has_stranded_quorum(instant now) const {
 void election::consider_claim(instant now) {
   const auto* const promotion = shared_.operation.get<operations::promotion>();
   const bool is_automatic = promotion == nullptr;
+  if (const auto master = follower_.current_master();
+      master && !is_automatic && promotion->reason != election_reason::forced) {
+    return fail_promotion(
+        {errc::conflict, fmt::format("'{}' stays a slave, because '{}' has become the master meanwhile",
+                                     shared_.options.name, master->name)});
+  }
   if (!search_end_before_call_ || follower_.is_writing() || (is_automatic && now < backoff_end_)) return;
   if (shared_.history().terms.current() != term_before_call_) return;
   const duration timeout = shared_.options.takeover_timeout;

@@ -25,6 +25,7 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
     return news::conflict;
   }
   if (!answer) return note_failure(answer.error());
+  const bool was_paused = is_paused_;
   if (answer->version.empty()) {
     set_record(std::nullopt);
   } else if (auto parsed = parse_grid_record(answer->value)) {
@@ -34,7 +35,7 @@ record_watch::news record_watch::handle_answer(const result<arbiter::record>& an
   }
   const bool has_changed = std::exchange(version_, answer->version) != answer->version;
   if (has_changed || !unchanged_since_) unchanged_since_ = now;
-  if (has_changed && record_) changed_after_ = confirmed_at_;
+  if (has_changed && record_ && is_paused_ == was_paused) changed_after_ = confirmed_at_;
   confirmed_at_ = called_at_;
   if (has_changed) has_failed_to_write_ = false;
   if (!has_failed_to_write_) failing_since_.reset();

@@ -46,7 +46,8 @@ class record_watch {
   [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
   /// No replica has written the record for this long, although the arbiter has answered all that time.
   [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
-  /// Whether the record was certainly written after `time`.
+  /// Whether the record was certainly written after `time`. A pause or a resume does not count, because any replica may
+  /// write those.
   [[nodiscard]] bool has_changed_since(instant time) const noexcept { return changed_after_ >= time; }
   [[nodiscard]] const std::optional<conditions::arbiter_fault>& fault() const noexcept { return fault_; }
   /// The calls have failed for longer than an election in the arbiter takes.

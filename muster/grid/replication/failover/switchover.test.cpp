@@ -67,6 +67,17 @@ TEST_F(a_promotion, of_two_slaves_at_once_makes_no_two_masters) {
   EXPECT_FALSE(grid.is("A", phase::stepped_down) || grid.is("B", phase::stepped_down));
 }
 
+TEST_F(a_promotion, that_another_one_overtakes_fails_and_does_not_leave_its_outcome_unknown) {
+  const auto promotion = grid.promote("M", "A");
+  while (grid.is("M", phase::serving)) grid.run(std::chrono::microseconds{100});
+  grid.crash("A");
+  grid.run(std::chrono::milliseconds{100});
+  grid.promote("B", "B");
+  settle();
+  EXPECT_EQ(masters(), "B");
+  EXPECT_EQ(grid.answer("M", promotion)->error().code, errc::conflict);
+}
+
 TEST_F(a_promotion, while_an_arbiter_is_being_adopted_does_not_leave_the_grid_without_a_master) {
   auto adopting = cluster::defaults("A", role::slave);
   adopting.has_arbiter = true;

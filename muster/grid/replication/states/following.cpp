@@ -12,8 +12,14 @@ void following::enter(instant now) {
 
 void following::advance(instant now) {
   const auto* switchover = shared_.operation.get<operations::switchover>();
-  if (switchover != nullptr && phase() == phase::active && shared_.memory.last_master == switchover->successor) {
-    shared_.operation.finish({});
+  if (switchover != nullptr && phase() == phase::active) {
+    // A timeout would leave the outcome unknown, and the command's retry would then depose the other master.
+    const auto master = shared_.memory.last_master.value_or("");
+    shared_.operation.finish(master == switchover->successor
+                                 ? result<void>{}
+                                 : fail(errc::conflict,
+                                        "'{}' has handed over to '{}', but '{}' has become the master meanwhile",
+                                        shared_.options.name, switchover->successor, master));
   }
   auto* promotion = shared_.operation.get<operations::promotion>();
   if (promotion != nullptr && !std::exchange(promotion->has_begun, true)) begin_promotion(promotion->reason, now);
