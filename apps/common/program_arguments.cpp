@@ -119,7 +119,8 @@ void add_stable_option(CLI::App& parser, std::string& time) {
 
 void add_down_option(CLI::App& parser, bool& allows_down_nodes) {
   parser.add_flag("--allow-down", allows_down_nodes,
-                  "Continue even if a node is down. The node receives the change when it reconnects.");
+                  "Continue even if a node is down, or if the last available instance of a service must restart. A "
+                  "node that is down receives the change when it reconnects.");
 }
 
 std::string check_delay(const std::string& value) {

@@ -256,6 +256,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/delay"
         - $ref: "#/components/parameters/stable"
+        - $ref: "#/components/parameters/allow-down"
       responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/servers/{name}/enable:
     parameters: [{$ref: "#/components/parameters/name"}]
@@ -378,6 +379,8 @@ paths:
       operationId: undoRollout
       summary: Take an unfinished rollout back
       x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/allow-down"
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/rollouts:
     get:
@@ -624,7 +627,7 @@ components:
        description: "How long each server must keep passing, up to 24h"}
     allow-down:
       {name: allow-down, in: query, schema: {type: boolean},
-       description: "Go on without the servers whose nodes are down"}
+       description: "Go on without the servers whose nodes are down, and restart even the last instance of a service"}
     rollout:
       {name: rollout, in: query, schema: {type: string, maxLength: 64},
        description: "The id of the rollout. Choose one to find its outcome after a lost answer."}
@@ -1030,7 +1033,7 @@ components:
         state: {enum: [running, interrupted, complete, failed]}
         begun: {type: string, format: date-time}
         taken_over: {type: boolean}
-        waiting: {type: [string, "null"], description: Why the master does not resume it yet}
+        waiting: {type: [string, "null"], description: "What the rollout waits for, and how to continue or undo it"}
         left_out: {type: array, items: {type: string}}
         steps:
           type: array

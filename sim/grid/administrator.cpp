@@ -84,7 +84,7 @@ void administrator::deploy(machine& master, const std::string& application, cons
   replica.sync_application(operator_on_duty, descriptor_of(application, wanted), {.is_reviewed = true}, done);
 }
 
-void administrator::drain(machine& server, node_index node, bool is_drained) {
+void administrator::drain(machine& server, node_index node, bool is_drained, bool is_forced) {
   if (!serves(server)) return;
   run_.say(server.name(), "** {} {}", is_drained ? "drains" : "resumes", machine_names.at(node));
   const auto command = ++ledger_.drain_commands.at(node);
@@ -92,6 +92,7 @@ void administrator::drain(machine& server, node_index node, bool is_drained) {
   auto& unanswered = unanswered_drains_.at(node);
   unanswered[command] = run_.now();
   const auto note_answer = [=, this, &unanswered](const registry::admin_result<void>& outcome) {
+    if (!outcome && !is_forced && outcome.error().cause.code == errc::conflict) unanswered.erase(command);
     if (!outcome) return;
     unanswered.erase(command);
     // The answers do not tell in which order the node has got two commands that were under way together.
@@ -101,7 +102,7 @@ void administrator::drain(machine& server, node_index node, bool is_drained) {
     if (unanswered.empty() && command == ledger_.drain_commands.at(node)) ledger_.is_drained.at(node) = is_drained;
   };
   server.replica()->administration().drain_node(operator_on_duty, std::string{machine_names.at(node)}, {is_drained},
-                                                /*is_forced=*/true, note_answer);
+                                                is_forced, note_answer);
 }
 
 void administrator::promote(machine& successor, bool force, const std::function<void(const std::string&)>& done) {

@@ -30,7 +30,7 @@ class administrator {
   void bootstrap(machine& server);
   /// Without copies, it removes the application.
   void deploy(machine& master, const std::string& application, const ledger::copies& wanted);
-  void drain(machine& server, node_index node, bool is_drained);
+  void drain(machine& server, node_index node, bool is_drained, bool is_forced = true);
   /// `done` gets the refusal, or an empty text.
   void promote(machine& successor, bool force, const std::function<void(const std::string&)>& done);
   void forget(machine& master, const machine& retired);

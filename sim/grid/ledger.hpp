@@ -38,7 +38,7 @@ struct ledger {
       promise = promise::none;
       is_delivered = false;
     }
-    /// The grid goes on without this change, but nobody has given it up.
+    /// The grid goes on without this change, but no operator has given it up.
     void leave_to_node() noexcept {
       if (promise == promise::none || wanted == 0 || !is_delivered) return give_up();
       promise = promise::keeps_running;

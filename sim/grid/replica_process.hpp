@@ -43,7 +43,7 @@ class replica_process final : private registry::listener,
   struct callbacks {
     std::function<void()> on_published;
     std::function<void(const std::string& reason)> on_failure;
-    std::function<void(uuid)> on_other_database;
+    std::function<void(uuid, uuid)> on_other_database;
   };
 
   replica_process(const surroundings& around, const std::string& name, const start_options& start, callbacks handlers);

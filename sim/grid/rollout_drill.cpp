@@ -10,7 +10,7 @@ namespace muster::sim::grid {
 namespace {
 
 constexpr const char* drilled = "drilled";
-constexpr int drill_rounds = 6;
+constexpr int drill_rounds = 9;
 constexpr duration disturbance_delay_max = seconds{4};
 /// A withdrawal ends 10 s after its delay, and the next master may withdraw the process again just before that.
 constexpr duration withdrawal_time_max = seconds{25};
@@ -53,19 +53,46 @@ registry::update_policy rollout_drill::any_policy() {
   return {.is_reviewed = true,
           .waits = true,
           .rolling_delay = run_.up_to(seconds{1}),
-          .stable_time = seconds{run_.random.below(2)}};
+          .stable_time = seconds{run_.random.below(2)},
+          .allows_down_nodes = run_.defect == sabotage::accepts_outages};
 }
 
 void rollout_drill::begin_round(machine& master) {
   const auto release = release_in(backups_.emplace_back(master.state()->view.state));
   round_ = {round_.number + 1, run_.now(), processes(), release, release};
+  if (run_.random.chance(1, 3)) {
+    drain_all();
+    return run_.clock.after(run_.up_to(seconds{2}), [this, &master] {
+      begin_rollouts(master);
+      round_.may_fail = true;
+    });
+  }
+  begin_rollouts(master);
+  run_.clock.after(milliseconds{500} + run_.up_to(disturbance_delay_max), [this] { disturb(); });
+}
+
+void rollout_drill::drain_all() {
+  const bool is_at_once = run_.random.chance(1, 2);
+  const auto common_time = run_.up_to(disturbance_delay_max);
+  for (const auto machine : copies_) {
+    const auto drain_time = is_at_once ? common_time : run_.up_to(2 * disturbance_delay_max);
+    const auto resume_time = drain_time + seconds{1} + run_.up_to(seconds{20});
+    const auto send = [this, machine](bool is_drained) {
+      admin_.drain(*admin_.find_master(), machine, is_drained, /*is_forced=*/run_.defect == sabotage::forces_drains);
+    };
+    run_.clock.after(drain_time, [send] { send(/*is_drained=*/true); });
+    run_.clock.after(resume_time, [send] { send(/*is_drained=*/false); });
+    round_.quiet_at = std::max(round_.quiet_at, run_.now() + resume_time + seconds{3});
+  }
+}
+
+void rollout_drill::begin_rollouts(machine& master) {
   if (copies_.size() > 1 && run_.random.chance(1, 3)) {
     restart(master);
     if (run_.random.chance(1, 3)) deploy(master, operation::update);
   } else {
     deploy(master, static_cast<operation>(run_.random.below(5)));
   }
-  run_.clock.after(milliseconds{500} + run_.up_to(disturbance_delay_max), [this] { disturb(); });
 }
 
 void rollout_drill::deploy(machine& master, operation kind) {
@@ -150,6 +177,7 @@ rollout_drill::process_list rollout_drill::processes() const {
 }
 
 bool rollout_drill::is_settled(const machine* master) const {
+  if (run_.now() < round_.quiet_at) return false;
   if (master == nullptr || admin_.is_busy() || !master->state()->is_writable()) return false;
   const auto state = master->state();
   for (const auto& entry : state->view.state.rollouts()) {
@@ -186,7 +214,7 @@ void rollout_drill::watch() {
   const bool has_served =
       std::ranges::any_of(before, [&](const auto& process) { return last_seen_.contains(process.first); });
   if (round_.number != 0 && !has_served && !round_.may_be_empty) {
-    return run_.report_violation("a rollout leaves the service empty");
+    return run_.report_violation("a rollout or a drain leaves the service empty");
   }
   check_withdrawals();
   const auto age = run_.now() - round_.began_at;

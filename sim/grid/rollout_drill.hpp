@@ -9,13 +9,14 @@
 namespace muster::sim::grid {
 
 /// Updates, rolls back, restores and restarts one service, deploys broken releases, and undoes updates. Meanwhile its
-/// master is reloaded, killed, restarted or replaced, or a machine loses power. There are no other faults, and no
-/// operator helps. It promises that:
+/// master is reloaded, killed, restarted or replaced, or a machine loses power, or operators try to drain all of its
+/// machines. There are no other faults, and no operator helps. It promises that:
 ///
 /// 1. Some healthy process of the service lasts through each half second, if it has two copies or starts first. To lose
 ///    the machine of a copy, it needs three.
 /// 2. Each rollout ends, and all copies then run the stored version. That is the previous one after a broken release or
-///    an acknowledged undo. Otherwise all copies have new processes of the wanted one, unless one has lost its machine.
+///    an acknowledged undo. Otherwise all copies have new processes of the wanted one, unless a machine was lost or
+///    drained.
 /// 3. No healthy process stays withdrawn for long.
 class rollout_drill {
  public:
@@ -37,12 +38,15 @@ class rollout_drill {
     version wanted{0};
     bool may_fail{false};  ///< then it may also end with `previous`, and with old processes
     bool may_be_empty{false};
+    instant quiet_at{};  ///< when the last resume has taken effect
   };
 
   void begin_round(machine& master);
   void deploy(machine& master, operation kind);
   void undo();
   void restart(machine& master);
+  void begin_rollouts(machine& master);
+  void drain_all();
   void disturb();
   void cut_power(machine& victim);
   void watch();

@@ -148,7 +148,9 @@ std::vector<std::string_view> sabotage_names() {
           "writes_back_blindly",
           "forgets_rollouts",
           "updates_at_once",
-          "forgets_named_ports"};
+          "forgets_named_ports",
+          "forces_drains",
+          "accepts_outages"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return grid_run{seed, options}.run(); }

@@ -24,6 +24,8 @@ enum class sabotage : std::uint8_t {
   forgets_rollouts,       ///< no master goes on with the rollout of another, as before 0.6.0
   updates_at_once,        ///< an update does not roll
   forgets_named_ports,    ///< a node adopts its programs without their named ports
+  forces_drains,          ///< a drain does not protect the last instance
+  accepts_outages,        ///< nor does a rollout
 };
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();

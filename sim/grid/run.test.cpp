@@ -75,6 +75,14 @@ TEST(simulated_grid, reports_a_grid_that_updates_at_once) {
   EXPECT_TRUE(is_found(sabotage::updates_at_once, "leaves the service empty"));
 }
 
+TEST(simulated_grid, reports_a_grid_that_drains_the_last_instance) {
+  EXPECT_TRUE(is_found(sabotage::forces_drains, "leaves the service empty"));
+}
+
+TEST(simulated_grid, reports_a_grid_that_restarts_the_last_instance) {
+  EXPECT_TRUE(is_found(sabotage::accepts_outages, "leaves the service empty"));
+}
+
 TEST(simulated_grid, reports_a_grid_that_forgets_named_ports) {
   EXPECT_TRUE(is_found(sabotage::forgets_named_ports, "lists a named port"));
 }

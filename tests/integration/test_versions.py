@@ -185,7 +185,7 @@ class AwayTest(ProgramTest):
 
     def test_a_drained_machine_gets_a_fix_when_it_is_resumed(self):
         self.muster("nodes", "drain", "b", "--delay", "0s")
-        self.assertIn("1 of 2 passing", self.run_web("blue", "--copies", 2, "--on", "b,c"))
+        self.assertIn("1 of 2 passing", self.run_web("blue", "--copies", 2, "--on", "b,c", "--allow-down"))
         self.muster("nodes", "resume", "b")
         self.assertEqual(self.arguments(2), ["blue"] * 2)
 

@@ -103,7 +103,9 @@ void add_change_options(verb_parser& verb, app_verb which, app_command_line& lin
     verb.add_flag("--wait", line.waits, "Wait until the affected servers are active and pass their health checks.");
     add_stable_option(verb, line.stable_time);
   }
-  if (is_update || which == app_verb::add || which == app_verb::resume) add_down_option(verb, line.allows_down_nodes);
+  if (is_update || which == app_verb::add || which == app_verb::resume || which == app_verb::undo) {
+    add_down_option(verb, line.allows_down_nodes);
+  }
   if (!is_update) return;
   auto* rolling = verb.add_flag("--rolling", line.rolls,
                                 "Restart one server at a time, and roll back if a server fails. Cannot be combined "

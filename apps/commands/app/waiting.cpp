@@ -8,21 +8,25 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps::app {
 namespace {
 
-std::string progress_of(const boost::json::array& applications, const std::string& name) {
-  using operate::field;
+boost::json::value rollout_in(const boost::json::array& applications, const std::string& name) {
   for (const auto& application : applications) {
-    const auto& rollout = application.at("rollout");
-    if (field(application, "name") != name || rollout.is_null()) continue;
-    return fmt::format("{}: {} of {} servers have the new descriptor ...",
-                       rollout.at("failure").is_null() ? "rolling" : "going back", field(rollout, "switched"),
-                       field(rollout, "total"));
+    if (operate::field(application, "name") == name) return application.at("rollout");
   }
-  return "waiting for the servers ...";
+  return nullptr;
+}
+
+std::string progress_of(const boost::json::value& rollout) {
+  using operate::field;
+  if (rollout.is_null()) return "waiting for the servers ...";
+  return fmt::format("{}: {} of {} servers have the new descriptor ...",
+                     rollout.at("failure").is_null() ? "rolling" : "going back", field(rollout, "switched"),
+                     field(rollout, "total"));
 }
 
 /// The application's update, or else a restart of its servers. Null if the master has no record of either.
@@ -49,9 +53,17 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   auto listed = list();
   if (!listed) return fail(listed.error());  // an older registry would make the change, and not wait
   auto pending = std::async(std::launch::async, change);
+  std::string last_reason;
   while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) {
     listed = list();
-    if (listed) operate::show_progress(progress_of(listed->as_array(), name));
+    if (!listed) continue;
+    const auto rollout = rollout_in(listed->as_array(), name);
+    const auto reason = operate::field(rollout, "waiting");
+    if (!reason.empty() && std::exchange(last_reason, reason) != reason) {
+      operate::show_progress({});
+      print_warning("muster", "the rollout is waiting: " + printable(reason));
+    }
+    operate::show_progress(progress_of(rollout));
   }
   operate::show_progress({});
   const auto outcome = pending.get();

@@ -165,7 +165,8 @@ result<int> restore(const operate::command_line& line, const operate::api_client
     summary = (consent ? "" : printable(consent.error().message) + "; ") + "nothing has changed";
   } else if (!consent) {
     return fail(errc::conflict, "{}; nothing has changed", consent.error().message);
-  } else if (const auto failures = carry_out(*steps, *current, registry); !failures.empty()) {
+  } else if (const auto failures = carry_out(*steps, *current, registry, option_of(line, "allow-down").has_value());
+             !failures.empty()) {
     for (const auto& failure : failures) print_error(line.program, printable(failure.message));
     return fail(errc::conflict, "the restore is incomplete; repeat the command when the cause is gone");
   } else if (std::ranges::count(*steps, restore_step::action::skip, &restore_step::verb) != 0) {

@@ -8,6 +8,7 @@
 #include "muster/base/base64.hpp"
 #include "muster/base/control_characters.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/release.hpp"
 #include "muster/grid/catalog/rollback.hpp"
 #include "muster/grid/registry/update_policy.hpp"
@@ -44,10 +45,23 @@ class change_batch {
   std::size_t count_{0};
 };
 
+bool rolls_servers(const restore_step& step, const catalog::application* before) {
+  const auto* sync = std::get_if<catalog::sync_application>(&step.changes.front());
+  if (sync == nullptr) return false;
+  if (before->rollout) return true;
+  const auto after = descriptor::expand_application(*sync->descriptor);
+  const auto difference = descriptor::difference_of(*before->owned, after);
+  const bool changes_servers = !difference.removed.empty() || !difference.added.empty() ||
+                               !difference.restarted.empty() || !difference.changed.empty();
+  return changes_servers && catalog::check_can_roll(*before->owned, after);
+}
+
 /// `before` is null for an application that is added.
 result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
-                                            const operate::api_client& master) {
-  operate::pairs parameters{{"allow-down", "true"}};
+                                            const operate::api_client& master, bool allows_down) {
+  operate::pairs parameters;
+  // An update that stops no server in turn has no instance to protect, and must not wait for nodes that are down.
+  if (allows_down || !rolls_servers(step, before)) parameters.emplace_back("allow-down", "true");
   auto change = step.changes.front();
   if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {
     catalog::omit_strategy(change);
@@ -65,9 +79,10 @@ result<boost::json::value> send_application(const restore_step& step, const cata
 }
 
 result<void> restore_application(const restore_step& step, const catalog::state& planned_from,
-                                 const operate::api_client& master) {
-  auto answer = std::async(std::launch::async,
-                           [&] { return send_application(step, planned_from.find_application(step.subject), master); });
+                                 const operate::api_client& master, bool allows_down) {
+  auto answer = std::async(std::launch::async, [&] {
+    return send_application(step, planned_from.find_application(step.subject), master, allows_down);
+  });
   // A rollout has no timeout, but it fails together with a read that gets no answer.
   while (answer.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
     (void)master.call("GET", {"counters"}, {{"at", "master"}});
@@ -79,7 +94,7 @@ result<void> restore_application(const restore_step& step, const catalog::state&
 }  // namespace
 
 std::vector<error> carry_out(std::span<const restore_step> steps, const catalog::state& planned_from,
-                             const operate::api_client& master) {
+                             const operate::api_client& master, bool allows_down) {
   std::vector<error> failures;
   const auto succeeds = [&](const result<void>& outcome) {
     if (!outcome) failures.push_back(outcome.error());
@@ -92,7 +107,7 @@ std::vector<error> carry_out(std::span<const restore_step> steps, const catalog:
     if (!succeeds(is_small ? batch.add(step.changes) : batch.send())) return failures;
     if (is_small) continue;
     operate::show_progress(printable(fmt::format("restoring application {} ...", step.subject)));
-    const bool is_restored = succeeds(restore_application(step, planned_from, master));
+    const bool is_restored = succeeds(restore_application(step, planned_from, master, allows_down));
     operate::show_progress({});
     if (is_restored) continue;
     if (const auto code = failures.back().code; code != errc::conflict && code != errc::already_exists) return failures;

@@ -12,6 +12,7 @@ namespace muster::apps::backup {
 /// the plan begins. An application that fails does not keep the others from being restored, but nothing is removed
 /// after it.
 [[nodiscard]] std::vector<error> carry_out(std::span<const transfer::restore_step> steps,
-                                           const catalog::state& planned_from, const operate::api_client& master);
+                                           const catalog::state& planned_from, const operate::api_client& master,
+                                           bool allows_down);
 
 }  // namespace muster::apps::backup

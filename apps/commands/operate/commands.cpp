@@ -127,7 +127,13 @@ result<int> list_items(const command_line& line, const api_client& registry) {
 
 result<int> command_node(const command_line& line, const api_client& registry) {
   const bool describes = line.verb == "describe";
-  const auto describe = [&] { return registry.call("GET", {"nodes", line.name}); };
+  const auto describe = [&] {
+    auto node = registry.call("GET", {"nodes", line.name});
+    if (describes || !node || field(*node, "state") != "up") return node;
+    // The master has drained the node, but the replica that answers here may not have heard of that yet.
+    const auto at_master = registry.call("GET", {"nodes", line.name}, {{"at", "master"}});
+    return at_master ? at_master : node;
+  };
   auto node = describes ? describe() : registry.call("POST", {"nodes", line.name, line.verb}, line.parameters);
   for (; !describes && node && field(*node, "state") == "draining"; node = describe()) {
     show_progress(fmt::format("{} is withdrawn; servers that still run: {}", line.name, field(*node, "running")));

@@ -162,7 +162,9 @@ void add_server_options(verb_parser& parser, const operate_row& row, operate_com
                   "How long each server must keep passing its health checks before the restart continues, up to 24h. "
                   "Default: 0s.")
         ->check(check_delay);
-    add_switch(parser, line.parameters, "--allow-down", "Skip nodes that are down or have a failing disk.");
+    add_switch(
+        parser, line.parameters, "--allow-down",
+        "Skip nodes that are down or have a failing disk, and restart even the last available instance of a service.");
   }
   if (row.verb == "logs") add_log_options(parser, line);
 }
@@ -238,7 +240,9 @@ void add_backup_options(verb_parser& parser, const operate_row& row, operate_com
   }
   parser.add_operand("DIR", line.name, "A backup directory created by `muster backup save` or `muster db backup`.");
   add_parameter(parser, line.parameters, "--app", "APP", "Restore only this application.");
-  add_switch(parser, line.parameters, "--allow-down", "Also deploy servers on nodes that are down or drained.");
+  add_switch(parser, line.parameters, "--allow-down",
+             "Also deploy servers on nodes that are down or drained, and restart even the last available instance of a "
+             "service.");
   add_switch(parser, line.parameters, "--dry-run", "Show the differences, without changing anything.");
   add_switch(parser, line.parameters, "--force",
              "Also remove anything that is not in the backup. Removing a server deletes its data.");

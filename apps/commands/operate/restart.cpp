@@ -56,6 +56,10 @@ class restart_report {
       if (done_.contains(id) || !step.at("failures").as_array().empty()) continue;
       if (const auto server = registry.call("GET", {"servers"}, {{"id", id}, {"at", "master"}})) add(server->at(0));
     }
+    if (const auto reason = field(record, "waiting"); !reason.empty() && warnings_.insert(reason).second) {
+      show_progress({});
+      print_warning(line_.program, "the restart is waiting: " + printable(reason));
+    }
     show_progress(has_open_step ? printable(rollout_text(record)) + " ..." : "");
   }
 
@@ -92,12 +96,21 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
   return planned.steps.empty() ? fail(errc::not_found, "none of these servers can be restarted") : result<void>{};
 }
 
+/// A replica before 0.8.0 does not protect the last instance in a single restart, and rejects the parameter for that.
+bool takes_allow_down(const api_client& registry) {
+  const auto routes = registry.call("GET", /*path=*/{}).value_or(json::array{});
+  return std::ranges::any_of(routes.as_array(), [](const json::value& route) {
+    return field(route, "path") == "/api/v1/servers/*/restart" &&
+           std::ranges::count(route.at("parameters").as_array(), json::value("allow-down")) != 0;
+  });
+}
+
 /// Nothing is stored without a master, and one route checks, withdraws, restarts and proves a server. So the effects
 /// around `action::restart` succeed at once.
 result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
                                 restart_view& grid, restart_report& report) {
   auto parameters = line.parameters;
-  std::erase_if(parameters, [](const auto& one) { return one.first == "allow-down"; });
+  if (!takes_allow_down(registry)) std::erase_if(parameters, [](const auto& one) { return one.first == "allow-down"; });
   rollout::machine core{std::move(planned), /*changes=*/{}, grid};
   for (core.begin(); !core.outcome();) {
     const auto wanted = core.poll_effect(os::now());

@@ -1,7 +1,5 @@
 #include "apps/commands/operate/restart_view.hpp"
 
-#include <algorithm>
-
 namespace muster::apps::operate {
 
 void restart_view::update(const api_client& registry, const json::array& servers) {
@@ -29,11 +27,6 @@ rollout::node_state restart_view::node(const std::string& name) const {
   const auto state = state_of(name);
   if (state == "down" || state == "silent") return rollout::node_state::down;
   return state == "failing" ? rollout::node_state::disk_failing : rollout::node_state::up;
-}
-
-std::size_t restart_view::count_serving(const std::string& application) const {
-  const auto is_serving = [&](const auto& one) { return one.second.application == application && one.second.serves; };
-  return static_cast<std::size_t>(std::ranges::count_if(servers_, is_serving));
 }
 
 }  // namespace muster::apps::operate

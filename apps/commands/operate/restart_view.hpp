@@ -19,8 +19,11 @@ class restart_view final : public rollout::grid_view {
 
   [[nodiscard]] rollout::server_view server(const std::string& id) const override { return servers_.at(id); }
   [[nodiscard]] rollout::node_state node(const std::string& name) const override;
-  [[nodiscard]] std::size_t count_serving(const std::string& application) const override;
-  [[nodiscard]] bool is_member(const std::string& /*id*/) const override { return true; }
+  /// The replica checks this when it is asked to restart a server.
+  [[nodiscard]] std::vector<rollout::outage> outages(const rollout::disruption& /*wanted*/,
+                                                     rollout::direction /*way*/) const override {
+    return {};
+  }
   [[nodiscard]] bool should_run(const rollout::record::step& /*step*/) const override { return true; }
   [[nodiscard]] bool is_busy(const std::string& /*application*/) const override { return false; }
   [[nodiscard]] bool may_lack_steps(const rollout::record& /*progress*/) const override { return false; }

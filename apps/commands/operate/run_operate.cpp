@@ -29,7 +29,10 @@ result<int> run_operate_verb(const operate::command_line& line) {
   if (line.verb == "revoke") return operate::revoke_machine(line);
   const auto needs =
       line.noun == "services" || line.verb == "rejoin" ? agent_client::need::only_agent : agent_client::need::replica;
-  const operate::api_client registry{line.properties, ice::admin_client::purpose::for_reading, needs};
+  using enum ice::admin_client::purpose;
+  // Like a promotion, an unforced drain goes to the master if there is one, even if the command names another replica.
+  const bool prefers_master = line.verb == "drain" && !has_argument(line.parameters, "force");
+  const operate::api_client registry{line.properties, prefers_master ? for_promoting : for_reading, needs};
   if (line.noun == "logs") return operate::show_logs_by_name(line, registry);
   if (line.verb == "save") return backup::save(line, registry);
   if (line.verb == "restore") return backup::restore(line, registry);

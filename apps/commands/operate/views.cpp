@@ -73,8 +73,9 @@ std::string rollout_text(const json::value& rollout) {
   const auto running = field(rollout, "running");
   std::string state = "unfinished";  // a replica of 0.2.0 does not say whether it runs
   const auto reason = field(rollout, "waiting");
-  if (running == "false") state = reason.empty() ? "interrupted" : "waiting";
+  if (running == "false") state = "interrupted";
   if (running == "true") state = field(rollout, "failure").empty() ? "running" : "going back";
+  if (!reason.empty()) state = "waiting";
   if (const auto user = field(rollout, "begun_by"); !user.empty()) state += ", begun by " + user;
   return fmt::format("{}; {} of {} servers {}{}", state, field(rollout, "switched"), field(rollout, "total"),
                      field(rollout, "kind") == "restart" ? "are restarted" : "have the new descriptor",

@@ -95,6 +95,7 @@ export interface Rollout {
   switched: number;
   total: number;
   failure: string | null;
+  waiting: string | null;
   begun_by: string | null;
 }
 export interface Application {

@@ -64,6 +64,7 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
           <progress value={rollout.switched} max={rollout.total} />
         </label>
         <Failure sentence={rollout.failure ? `Going back: ${rollout.failure}` : undefined} />
+        <Failure sentence={rollout.waiting ? `Waiting: ${rollout.waiting}` : undefined} />
         <Tiles
           servers={[...servers.values()].filter((one) => one.application === name)}
           more={href("applications", name)}
@@ -75,13 +76,14 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
 
 /** The progress of each rolling restart. */
 export const RestartCards = (): ReactElement[] =>
-  [...useGrid().restarts].map(([id, { application, switched, total, begun_by: user }]) => (
+  [...useGrid().restarts].map(([id, { application, switched, total, waiting, begun_by: user }]) => (
     <Card key={id} title={`Rolling restart of ${application}`}>
       <div className="form">
         <label>
           {switched} of {count(total, "server")} restarted{user && ` · begun by ${user}`}
           <progress value={switched} max={total} />
         </label>
+        <Failure sentence={waiting ? `Waiting: ${waiting}` : undefined} />
       </div>
     </Card>
   ));

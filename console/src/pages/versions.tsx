@@ -34,7 +34,7 @@ function RollbackCard({ application, version }: { application: Application; vers
       >
         <label className="row">
           <input type="checkbox" name="down" value="true" />
-          Go on although a node is down
+          Go on although a node is down, or the last instance of a service must restart
         </label>
       </Action>
     </span>

@@ -67,6 +67,8 @@ inline constexpr release start_first_rollbacks{0, 6};
 inline constexpr release merged_events{0, 7};
 inline constexpr release strategies{0, 7};
 
+inline constexpr release last_instance_rule{0, 8};
+
 }  // namespace release_with
 
 }  // namespace muster::catalog

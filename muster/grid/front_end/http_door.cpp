@@ -142,7 +142,9 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   const auto needs = api::needs_of(asked, replica_.settings.replica_name);
   const bool is_promotion = needs.kind == api::route_kind::promotion;
   const auto successor = is_promotion ? api::replica_named_by(asked) : "";
-  const bool is_for_master = needs.kind == api::route_kind::change || (is_promotion && !state->master_name.empty());
+  const bool prefers_master =
+      is_promotion || (needs.kind == api::route_kind::disruption && state->check_master_runs(needs.since));
+  const bool is_for_master = needs.kind == api::route_kind::change || (prefers_master && !state->master_name.empty());
   const bool is_for_successor = !successor.empty() && successor != replica_.settings.replica_name;
   if ((is_for_master || is_for_successor) && state->role == replication::role::slave) {
     const auto understood =

@@ -34,7 +34,7 @@ class own_grid {
   [[nodiscard]] std::optional<uuid> database() const;
   /// Forgets the former grid, and the servers that it has deployed.
   void join(const uuid& new_database);
-  /// Like `join`, but nobody has given up the former grid's servers. They are *inherited* until a source names them.
+  /// Like `join`, but the node keeps the former grid's servers. They are *inherited* until a source names them.
   void join_with_servers(const uuid& new_database);
   [[nodiscard]] bool is_inherited(const std::string& server) const;
   /// The master's list replaces the node's, so that a replica which was forgotten no longer counts. But a master

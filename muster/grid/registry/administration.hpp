@@ -13,6 +13,7 @@
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/registry/admin_result.hpp"
 #include "muster/grid/registry/change_queue.hpp"
+#include "muster/grid/registry/disruption_guard.hpp"
 #include "muster/grid/registry/requester.hpp"
 #include "muster/grid/registry/rollout_keeper.hpp"
 #include "muster/grid/registry/service.hpp"
@@ -119,9 +120,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void start_server(const requester& caller, const std::string& id, done answer) const;
   /// Answers when the process has ended.
   void stop_server(const requester& caller, const std::string& id, done answer) const;
-  /// Takes one step of a rolling restart, for a caller that drives the restart itself. Refuses a disabled server.
-  void restart_server(const requester& caller, const std::string& id, const update_policy& policy,
-                      const done& answer) const;
+  /// Takes one step of a rolling restart, for a caller that drives the restart itself. Refuses a disabled server,
+  /// and the last available instance of a service unless the policy `allows_down_nodes`.
+  void restart_server(const requester& caller, const std::string& id, const update_policy& policy, const done& answer);
   /// `signal` is a name or a number.
   void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
   void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
@@ -140,7 +141,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Answers when the node has withdrawn its adapters, or offers them again. Unless `is_forced`, it refuses to take the
   /// last member that can serve from a replica group or a deployed service.
   void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
-                  done answer) const;
+                  const done& answer);
 
   /// See `role_keeper::retire`.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
@@ -163,6 +164,7 @@ class administration : public std::enable_shared_from_this<administration> {
  private:
   friend class rollout_driver;
   friend class rollout_keeper;
+  friend class rollout_view;
 
   struct application_request {
     requester caller;
@@ -195,6 +197,13 @@ class administration : public std::enable_shared_from_this<administration> {
   [[nodiscard]] done with_audit(audit_record record, done answer) const;
   void command_server(const std::string& id, node_protocol::command command, admin_failure failure_if_refused,
                       done answer) const;
+  void take_restart_steps(const requester& caller, const std::string& id, const update_policy& policy,
+                          const done& answer) const;
+  /// Runs on the strand.
+  void begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
+                   const done& answer);
+  /// Runs `work` on the strand, or calls `answer` if the replica has stopped.
+  void post(const done& answer, std::function<void()> work);
   void command_node(const std::string& name, node_protocol::command command, done answer) const;
   void inspect(const process_name& process, node_protocol::inspection request,
                admin_answer<node_protocol::inspection_result> answer) const;
@@ -204,6 +213,7 @@ class administration : public std::enable_shared_from_this<administration> {
   change_queue queue_;           ///< belongs to the strand
   change_queue token_removals_;  ///< likewise
   rollout_keeper rollouts_{*this, ports_.service};
+  disruption_guard disruptions_{ports_.service, rollouts_};
 };
 
 }  // namespace muster::registry

@@ -5,6 +5,7 @@
 #include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/server_steps.hpp"
+#include "muster/grid/rollout/obstacle.hpp"
 
 // Requests about nodes and their servers. A slave can answer all of them without the master.
 namespace muster::registry {
@@ -47,57 +48,6 @@ admin_result<node_description> describe_active(const published_state& state, con
   if (const auto* node = state.nodes.nodes.find(name)) return node_description{node->facts, node->load};
   return refuse({errc::unavailable, fmt::format("node '{}' is not active", name)}, admin_failure::node_unreachable,
                 name);
-}
-
-/// The groups in which only members on this node can serve.
-std::vector<std::string> groups_that_need(const published_state& state, const std::string& node) {
-  std::vector<std::string> ids;
-  for (const auto& group : state.view.state.replica_groups()) {
-    std::set<std::string_view> nodes;
-    for (const auto& member : group.deployed_members) {
-      if (state.nodes.servers.find(member.entry.server) == nullptr) continue;  // its node may never report it
-      if (problems::obstacle_of(member.entry, state.view.state, state.nodes).empty()) nodes.insert(member.entry.node);
-    }
-    if (nodes.size() == 1 && nodes.contains(node)) ids.push_back(group.name);
-  }
-  return ids;
-}
-
-/// The better, the greater.
-enum class readiness : std::uint8_t { none, idle, serving };
-
-readiness readiness_of(const published_state& state, const services::instance& one) {
-  if (!one.server.empty() && state.nodes.servers.find(one.server) == nullptr) return readiness::none;
-  const bool wakes = one.verdict.can_wake && one.verdict.is_idle;
-  if (one.verdict.status != catalog::health::critical || wakes) return readiness::serving;
-  return one.verdict.is_idle ? readiness::idle : readiness::none;
-}
-
-/// The deployed services whose best instance is on this node. A query in DNS does not wait for a server to start, as a
-/// locate request does, unless it wakes that server. So other idle instances do not replace one that serves.
-std::vector<std::string> services_that_need(const published_state& state, const std::string& node) {
-  std::vector<std::string> names;
-  for (const auto* service : state.services.sorted()) {
-    if (service->by_source.at(static_cast<std::size_t>(services::source::deployed)) == 0) continue;
-    auto here = readiness::none;
-    auto elsewhere = readiness::none;
-    for (const auto& entry : service->instances) {
-      auto& best = !entry.value.server.empty() && entry.value.node == node ? here : elsewhere;
-      best = std::max(best, readiness_of(state, entry.value));
-    }
-    if (here > elsewhere) names.push_back(service->name);
-  }
-  return names;
-}
-
-result<void> check_may_drain(const published_state& state, const std::string& node) {
-  auto names = groups_that_need(state, node);
-  for (auto& name : services_that_need(state, node)) {
-    if (std::ranges::count(names, name) == 0) names.push_back(std::move(name));
-  }
-  if (names.empty()) return {};
-  return fail(errc::conflict, "without node '{}', no member could serve in: {}; force the drain to accept that", node,
-              join_truncated(names, ", "));
 }
 
 }  // namespace
@@ -166,7 +116,22 @@ void administration::stop_server(const requester& caller, const std::string& id,
 }
 
 void administration::restart_server(const requester& caller, const std::string& id, const update_policy& policy,
-                                    const done& answer) const {
+                                    const done& answer) {
+  post(answer, [=, this] {
+    const rollout::disruption wanted{rollout::disruption::kind::restart, {id}};
+    if (const auto found = disruptions_.outages(wanted); !found.empty() && !policy.allows_down_nodes) {
+      return answer(refuse({errc::conflict, to_string(rollout::obstacle{found.front()})}));
+    }
+    const auto held = disruptions_.reserve(wanted);
+    take_restart_steps(caller, id, policy, [self = shared_from_this(), held, answer](const auto& outcome) {
+      self->ports_.service.sessions().strand().post([self, held] { self->disruptions_.release(held); });
+      answer(outcome);
+    });
+  });
+}
+
+void administration::take_restart_steps(const requester& caller, const std::string& id, const update_policy& policy,
+                                        const done& answer) const {
   const auto state = ports_.service.current();
   if (const auto* server = state->nodes.servers.find(id); server != nullptr && !server->status.is_enabled) {
     return answer(refuse({errc::unavailable, "the server is disabled, so it could not start again"}));
@@ -178,7 +143,14 @@ void administration::restart_server(const requester& caller, const std::string& 
   const auto check = unless_failed([=] { prove(self->ports_.service, id, policy.stable_time, answer); });
   // A client may start the server between the two steps.
   const auto start = unless_failed([=] { self->start_server(caller, id, accepting_conflict(check)); });
-  const auto stop = [=] { self->stop_server(caller, id, accepting_conflict(start)); };
+  const auto stop = [=] {
+    // The other instances may have failed during the delay.
+    const auto found = self->disruptions_.outages({rollout::disruption::kind::restart, {id}});
+    if (found.empty() || policy.allows_down_nodes) return self->stop_server(caller, id, accepting_conflict(start));
+    reinstate(self->ports_.service, id, policy.rolling_delay.value(), [=] {
+      answer(refuse({errc::conflict, to_string(rollout::obstacle{found.front()})}));
+    });
+  };
   const auto* deployed = state->view.state.find_server(id);
   if (deployed == nullptr) return stop();  // which says so
   check_next_start(ports_.service, deployed->entry,
@@ -251,7 +223,7 @@ void administration::shut_down_node(const requester& caller, const std::string& 
 }
 
 void administration::drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command,
-                                bool is_forced, done answer) const {
+                                bool is_forced, const done& answer) {
   const auto state = ports_.service.current();
   const auto description =
       host_of({process_kind::node, name}).and_then([&](const auto&) { return describe_active(*state, name); });
@@ -259,11 +231,44 @@ void administration::drain_node(const requester& caller, const std::string& name
   if (!state->nodes.nodes.find(name)->condition) {
     return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
   }
-  if (command.is_drained && !is_forced) {
-    if (const auto allowed = check_may_drain(*state, name); !allowed) return answer(refuse(allowed.error()));
+  // A resume takes the same way through the strand, so that it cannot overtake a drain.
+  post(answer, [=, this] {
+    if (command.is_drained) return begin_drain(caller, name, command, is_forced, answer);
+    command_node(name, command, with_audit({caller, "resume_node", name}, answer));
+  });
+}
+
+void administration::begin_drain(const requester& caller, const std::string& name, node_protocol::drain_node command,
+                                 bool is_forced, const done& answer) {
+  const auto state = ports_.service.current();
+  rollout::disruption wanted{rollout::disruption::kind::removal, rollouts_.servers_bound_for(name)};
+  for (const auto& server : state->view.state.servers()) {
+    if (server.entry.node == name) wanted.servers.insert(server.entry.id);
   }
-  command_node(name, command,
-               with_audit({caller, command.is_drained ? "drain_node" : "resume_node", name}, std::move(answer)));
+  std::vector<std::string> outages;
+  for (const auto& found : disruptions_.outages(wanted)) outages.push_back(to_string(found));
+  if (!outages.empty() && !is_forced) {
+    return answer(refuse({errc::conflict, fmt::format("node '{}' is not drained, because {}; accept that with --force",
+                                                      name, join_truncated(outages, ", and "))}));
+  }
+  const auto release = [owner = weak_from_this(), held = disruptions_.reserve(std::move(wanted), name)](const auto&) {
+    if (const auto self = owner.lock()) self->disruptions_.release(held);
+  };
+  const auto conclude = [&replica = ports_.service, name, release, answer](const admin_result<void>& outcome) {
+    replica.sessions().strand().post([&replica, name, release, outcome] {
+      if (outcome) return release(outcome);
+      // A drain that has timed out on a hanging disk still takes effect when that disk returns.
+      const auto has_working_disk = [&replica, name] { return !has_failing_disk(*replica.current(), name); };
+      replica.nodes().waiters().add(has_working_disk, instant_never, release);
+    });
+    answer(outcome);
+  };
+  command_node(name, command, with_audit({caller, "drain_node", name}, conclude));
+}
+
+void administration::post(const done& answer, std::function<void()> work) {
+  if (ports_.service.sessions().strand().post([self = shared_from_this(), work = std::move(work)] { work(); })) return;
+  answer(refuse({errc::unavailable, "this replica is shutting down"}));
 }
 
 void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {

@@ -36,13 +36,15 @@ void put_members(byte_writer& out, const replica_endpoints& endpoints) {
   }
   out.size(roster.forgotten.size());
   for (const auto& name : roster.forgotten) out.string(name);
-  const bool needs_tail = !endpoints.undecided_tail.empty() || !endpoints.full_slaves.empty();
+  const bool needs_full_slaves = !endpoints.full_slaves.empty() || !endpoints.rollout_waits.empty();
+  const bool needs_tail = !endpoints.undecided_tail.empty() || needs_full_slaves;
   const bool has_more = !endpoints.revoked.empty() || needs_tail;
   if (!endpoints.disputes.empty() || has_more) put_texts(out, endpoints.disputes);
   if (has_more) out.blob(trust::encode_revocations(endpoints.revoked));
   if (needs_tail) out.string(endpoints.undecided_tail);
-  if (!endpoints.full_slaves.empty()) out.size(endpoints.full_slaves.size());
+  if (needs_full_slaves) out.size(endpoints.full_slaves.size());
   for (const auto& name : endpoints.full_slaves) out.string(name);
+  if (!endpoints.rollout_waits.empty()) put_texts(out, endpoints.rollout_waits);
 }
 
 void get_members(byte_reader& in, replica_endpoints& out) {
@@ -57,6 +59,7 @@ void get_members(byte_reader& in, replica_endpoints& out) {
   out.revoked = trust::decode_revocations(in.blob());
   out.undecided_tail = in.string();
   for (auto left = in.count(); left != 0 && !in.failed(); --left) out.full_slaves.emplace_back(in.string());
+  get_texts(in, out.rollout_waits);
 }
 
 }  // namespace
@@ -82,7 +85,8 @@ bytes encode(const replica_endpoints& endpoints) {
     for (const auto& user : endpoints.rollout_users) out.string(user);
     const bool has_members = !endpoints.slaves.empty() || endpoints.roster.started_ms != 0 ||
                              !endpoints.disputes.empty() || !endpoints.revoked.empty() ||
-                             !endpoints.undecided_tail.empty() || !endpoints.full_slaves.empty();
+                             !endpoints.undecided_tail.empty() || !endpoints.full_slaves.empty() ||
+                             !endpoints.rollout_waits.empty();
     if (endpoints.refuses_changes || has_members) out.u8(endpoints.refuses_changes ? 1 : 0);
     if (has_members) put_members(out, endpoints);
   }

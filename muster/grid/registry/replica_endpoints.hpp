@@ -40,6 +40,8 @@ struct replica_endpoints {
   std::vector<std::string> full_slaves{};
   /// Of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
   std::vector<std::string> rollout_ids{};
+  /// The `machine::wait_reason` of each waiting rollout, by its id. Releases before 0.8.0 send none.
+  std::map<std::string, std::string> rollout_waits{};
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

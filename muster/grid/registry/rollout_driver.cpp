@@ -9,15 +9,14 @@ rollout_driver::rollout_driver(administration& owner, requester caller, rollout:
     : owner_{owner},
       caller_{std::move(caller)},
       update_{std::move(update)},
-      view_{replica_, update_.target.get(),
-            [this](const std::string& application) { return owner_.rollouts().is_busy(*this, application); }},
+      view_{owner_, update_.target.get(), this},
       core_{std::move(progress), view_.changes(), view_} {
   if (update_.target) row_key_ = replica_.current()->view.state.find_application(update_.target->name)->row_key;
 }
 
 void rollout_driver::join(const requester& caller, rollout::goal wanted, const done& answer) {
   waiters_.emplace_back(wanted, answer);
-  if (wanted == rollout::goal::undo) caller_ = caller;
+  if (undoes(wanted)) caller_ = caller;
   core_.handle_request(wanted, caller.user);
   advance();
 }
@@ -28,6 +27,7 @@ void rollout_driver::advance() {
   if (!in_charge && !core_.is_ending()) core_.abandon(in_charge.error());
   const auto wanted = core_.poll_effect(strand_.now());
   if (core_.outcome() && owner_.rollouts().remove(*this)) return finish(*core_.outcome());
+  if (announced_wait_ != core_.wait_reason()) announce_wait();
   if (!wanted) return;
   // Each effect and each outcome gets a task of its own, because this call may come at the end of the strand's turn.
   const done then = [self, owner = owner_.shared_from_this(), wanted](const admin_result<void>& outcome) {
@@ -36,6 +36,15 @@ void rollout_driver::advance() {
   strand_.post([this, wanted, then] {
     if (!core_.outcome()) wanted->progress ? store(*wanted, then) : perform(*wanted, then);
   });
+}
+
+void rollout_driver::announce_wait() {
+  announced_wait_ = core_.wait_reason();
+  owner_.rollouts().announce();
+  if (announced_wait_.empty()) return;
+  owner_.ports_.log.write(event{severity::info, "rollout_waiting"}
+                              .with("application", record().applications.front())
+                              .with("message", announced_wait_));
 }
 
 void rollout_driver::perform(const rollout::effect& wanted, const done& then) {
@@ -123,7 +132,7 @@ void rollout_driver::finish(rollout::ending answers) {
                                 .with("message", completed.error().message));
   }
   for (const auto& [wanted, answer] : std::exchange(waiters_, {})) {
-    const auto& outcome = wanted == rollout::goal::undo ? undone : completed;
+    const auto& outcome = undoes(wanted) ? undone : completed;
     answer(outcome ? admin_result<void>{} : refuse(outcome.error()));
   }
 }

@@ -30,6 +30,7 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
 
  private:
+  void announce_wait();
   void perform(const rollout::effect& wanted, const done& then);
   void store(const rollout::effect& wanted, const done& then);
   void conclude(const rollout::effect& performed, const admin_result<void>& outcome);
@@ -47,6 +48,7 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   const rollout_view view_;
   rollout::machine core_;
   std::uint64_t row_key_{0};
+  std::string announced_wait_;
   std::vector<std::pair<rollout::goal, done>> waiters_;
 };
 

@@ -35,9 +35,9 @@ rollout::record record_for(const update_policy& policy, catalog::rollout_kind ki
           .stable_time = policy.stable_time};
 }
 
-/// Refuses what a plain sync would refuse.
-result<rollout::record> plan_update(const service& replica, const rollout_keeper::shared_descriptor& target,
-                                    const update_policy& policy) {
+/// Refuses what a plain sync would refuse, and an update that would have to stop the last instance of a service.
+result<rollout::record> plan_update(const administration& owner, const service& replica,
+                                    const rollout_keeper::shared_descriptor& target, const update_policy& policy) {
   const auto state = replica.current();
   auto after = state->view.state;
   std::vector<catalog::row> rows;
@@ -55,7 +55,11 @@ result<rollout::record> plan_update(const service& replica, const rollout_keeper
   auto ids = difference.added;
   ids.insert(ids.end(), difference.restarted.begin(), difference.restarted.end());
   ids.insert(ids.end(), difference.changed.begin(), difference.changed.end());
-  return rollout::plan(std::move(record), ids, rollout_view{replica, target.get()});
+  const rollout_view grid{owner, target.get()};
+  auto planned = rollout::plan(std::move(record), ids, grid);
+  const auto found = planned ? rollout::predict_obstacle(*planned, grid.changes(), grid) : std::nullopt;
+  if (found) return fail(errc::conflict, "this update cannot roll, because {}", to_string(*found));
+  return planned;
 }
 
 }  // namespace
@@ -86,10 +90,12 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
            fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)},
           answer);
     }
-    auto planned = policy.check_tag(name, application).and_then([&] { return plan_update(replica_, target, policy); });
-    // A sync that changes no server still tells whether they serve.
-    const update_policy only_waits{.waits = planned && planned->steps.empty(),
-                                   .allows_down_nodes = policy.allows_down_nodes};
+    auto planned =
+        policy.check_tag(name, application).and_then([&] { return plan_update(owner_, replica_, target, policy); });
+    // A sync without steps still tells whether the servers serve. If it removes some, it needs no node that is down.
+    update_policy only_waits{.waits = planned && planned->steps.empty()};
+    only_waits.allows_down_nodes = only_waits.waits && (rollout::skips_down_nodes(*planned) ||
+                                                        !rollout_view{owner_, target.get()}.changes().removed.empty());
     begin(caller, std::move(planned), {.target = target, .strategy = policy.strategy_to_store(application, *target)},
           owner_.with_wait(name, only_waits, answer));
   });
@@ -98,9 +104,13 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
 void rollout_keeper::restart(const requester& caller, const std::vector<std::string>& servers,
                              const update_policy& policy, const done& answer) {
   post_change(answer, [=, this] {
-    const rollout_view grid{replica_, /*target=*/nullptr};
+    const rollout_view grid{owner_, /*target=*/nullptr};
     const auto plan = [&] { return rollout::plan(record_for(policy, catalog::rollout_kind::restart), servers, grid); };
-    begin(caller, replica_.check_all_run(catalog::release_with::rollout_log).and_then(plan), /*update=*/{}, answer);
+    auto planned = replica_.check_all_run(catalog::release_with::rollout_log).and_then(plan);
+    // This rejection needs a record. Without one, the command would conclude that it must drive the restart itself.
+    const auto found = planned ? rollout::predict_obstacle(*planned, /*changes=*/{}, grid) : std::nullopt;
+    if (found) planned->failure = to_string(*found);
+    begin(caller, std::move(planned), /*update=*/{}, answer);
   });
 }
 
@@ -124,22 +134,22 @@ void rollout_keeper::begin(const requester& caller, result<rollout::record> plan
 void rollout_keeper::resume(const requester& caller, const std::string& name, rollout::goal wanted,
                             const done& answer) {
   post_change(answer, [=, this] {
-    using enum rollout::goal;
     const auto state = replica_.current();
     const auto* application = state->view.state.find_application(name);
     const auto stored = application != nullptr && application->rollout ? *application->rollout : catalog::rollout{};
     auto driver = driver_for(name);
-    if (driver && wanted == undo && driver->core().is_ending() &&
+    if (driver && undoes(wanted) && driver->core().is_ending() &&
         driver->core().current_direction() == rollout::direction::forward) {
-      return driver->join(caller, complete, [=, this](const auto&) { resume(caller, name, wanted, answer); });
+      return driver->join(caller, rollout::goal::complete,
+                          [=, this](const auto&) { resume(caller, name, wanted, answer); });
     }
     if (driver && !(stored.target && driver->record().is_restart())) return driver->join(caller, wanted, answer);
 
     auto record = application != nullptr ? unfinished_record(state->view.state.rollouts(), *application) : std::nullopt;
     if (!record) return resume_ended(caller, name, wanted, answer);
-    if (wanted != undo && rollout::stored_direction(*record) == rollout::direction::forward) {
-      const auto checked = rollout::leave_out_down_nodes(*record, wanted == complete_without_down_nodes,
-                                                         rollout_view{replica_, stored.target.get()});
+    if (!undoes(wanted) && rollout::stored_direction(*record) == rollout::direction::forward) {
+      const auto checked =
+          rollout::leave_out_down_nodes(*record, allows_down(wanted), rollout_view{owner_, stored.target.get()});
       if (!checked) return answer(refuse(checked.error()));
     }
     sign(*record, caller);
@@ -155,7 +165,7 @@ void rollout_keeper::resume_ended(const requester& caller, const std::string& na
   const auto* application = state->view.state.find_application(name);
   const auto* last = last_update_of(state->view.state.rollouts(), name);
   const bool is_complete = last != nullptr && last->stage == catalog::rollout_stage::complete;
-  const bool undoes = wanted == rollout::goal::undo;
+  const bool undoes = rollout::undoes(wanted);
   if (application == nullptr || last == nullptr || !last->was_taken_over ||
       application->info->revision != last->revision + (is_complete ? 1 : 0)) {
     const char* advice = undoes && is_complete ? "; `muster app rollback` takes a complete one back" : "";
@@ -179,7 +189,7 @@ void rollout_keeper::resume_ended(const requester& caller, const std::string& na
   update(caller, std::make_shared<const IceGrid::ApplicationDescriptor>(*std::move(previous)),
          {.rolling_delay = strategy.delay,
           .stable_time = strategy.stable_time,
-          .allows_down_nodes = true,
+          .allows_down_nodes = allows_down(wanted),
           .expected_tag = tag_of(application),
           .rollout_kind = catalog::rollout_kind::undo},
          answer);
@@ -282,22 +292,40 @@ void rollout_keeper::announce() {
   std::vector<std::uint64_t> keys;
   std::vector<std::string> users;
   std::vector<std::string> ids;
+  std::map<std::string, std::string> waits;
   for (const auto& driver : drivers_) {
+    if (const auto& reason = driver->core().wait_reason(); !reason.empty()) waits[driver->record().id] = reason;
     ids.push_back(driver->record().id);
     if (driver->record().is_restart()) continue;
     keys.push_back(driver->row_key());
     users.push_back(driver->record().user);
   }
-  replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids));
+  replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids), std::move(waits));
   replica_.sessions().strand().post([] {});  // the next turn sends it
 }
 
-bool rollout_keeper::is_busy(const rollout_driver& asking, const std::string& application) const {
+bool rollout_keeper::is_busy(const rollout_driver* asking, const std::string& application) const {
   return std::ranges::any_of(drivers_, [&](const shared_driver& other) {
     const auto& record = other->record();
-    return other.get() != &asking &&
+    return other.get() != asking &&
            (record.is_restart() ? other->core().is_replacing_in(application) : record.concerns(application));
   });
+}
+
+std::vector<rollout::disruption> rollout_keeper::disruptions_except(const rollout_driver* asking) const {
+  std::vector<rollout::disruption> out;
+  for (const auto& driver : drivers_) {
+    if (driver.get() != asking) out.push_back(driver->core().pending_disruption());
+  }
+  return out;
+}
+
+std::set<std::string> rollout_keeper::servers_bound_for(const std::string& node) const {
+  std::set<std::string> out;
+  for (const auto& driver : drivers_) {
+    if (const auto server = driver->core().server_bound_for(node)) out.insert(*server);
+  }
+  return out;
 }
 
 bool rollout_keeper::drives(const std::string& id) const {

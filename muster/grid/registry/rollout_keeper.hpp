@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,7 @@ class administration;
 class rollout_driver;
 
 /// The part of an `administration` that owns the master's rollouts. It gives a `rollout_driver` to each new one, and to
-/// each that a former master has left running. Any thread may call the public functions; the rest belongs to the
+/// each that a former master has left running. Any thread may call the commands; the rest belongs to the
 /// strand. A `policy` has a `rolling_delay`, and an answer comes when the rollout has ended.
 class rollout_keeper {
  public:
@@ -36,6 +37,13 @@ class rollout_keeper {
   void take_over();
   /// Leaves them to the next master. Call it before this process stops any server, which would make them fail.
   void leave();
+
+  // Call these three on the strand. They ignore the rollout that is `asking`, which may be null.
+  /// Only one rollout at a time takes a server of an application down. A restart also gives way to a whole update.
+  [[nodiscard]] bool is_busy(const rollout_driver* asking, const std::string& application) const;
+  [[nodiscard]] std::vector<rollout::disruption> disruptions_except(const rollout_driver* asking) const;
+  /// See `machine::server_bound_for`.
+  [[nodiscard]] std::set<std::string> servers_bound_for(const std::string& node) const;
 
  private:
   friend class rollout_driver;
@@ -60,8 +68,6 @@ class rollout_keeper {
   /// Returns false if it was removed before.
   bool remove(const rollout_driver& ended);
   void announce();
-  /// Only one rollout at a time takes a server of an application down. A restart also gives way to a whole update.
-  [[nodiscard]] bool is_busy(const rollout_driver& asking, const std::string& application) const;
   [[nodiscard]] bool drives(const std::string& id) const;
   /// The driver of the application's update, or else of a restart of its servers. Null if there is neither.
   [[nodiscard]] shared_driver driver_for(const std::string& application) const;

@@ -4,17 +4,24 @@
 
 #include <IceGrid/AdminTypes.h>
 
+#include "muster/base/ascii.hpp"
+#include "muster/grid/registry/protected_services.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 
 namespace muster::registry {
 
-rollout_view::rollout_view(const service& replica, const IceGrid::ApplicationDescriptor* target, busy_check is_busy)
-    : replica_{replica}, is_busy_{std::move(is_busy)} {
+rollout_view::rollout_view(const administration& owner, const IceGrid::ApplicationDescriptor* target,
+                           const rollout_driver* driver)
+    : owner_{owner}, driver_{driver} {
   if (target == nullptr) return;
   const auto state = replica_.current();
   const auto& previous = state->view.state.find_application(target->name)->info->descriptor;
-  for (const auto& one : descriptor::expand_application(previous).servers) previous_.emplace(one.id, one);
-  for (const auto& one : descriptor::expand_application(*target).servers) target_.emplace(one.id, one);
+  const auto before = descriptor::expand_application(previous);
+  const auto after = descriptor::expand_application(*target);
+  for (const auto& one : before.servers) previous_.emplace(one.id, one);
+  for (const auto& one : after.servers) target_.emplace(one.id, one);
+  kept_services_[rollout::direction::back] = protected_names_in(before);
+  kept_services_[rollout::direction::forward] = protected_names_in(after);
 }
 
 rollout::scope rollout_view::changes() const {
@@ -44,6 +51,7 @@ rollout::server_view rollout_view::server(const std::string& id) const {
   if (entry == nullptr) return {};
   const auto* deployed = state->view.state.find_server(id);
   rollout::server_view out{entry->application, deployed != nullptr ? deployed->entry.node : "", entry->node};
+  if (const auto* before = entry_after(*state, id, rollout::direction::back)) out.previous_node = before->node;
   const auto* reported = state->nodes.servers.find(id);
   if (reported == nullptr) return out;
   const auto& status = reported->status;
@@ -65,20 +73,26 @@ rollout::node_state rollout_view::node(const std::string& name) const {
   const auto state = replica_.current();
   if (state->nodes.is_awaited(name)) return rollout::node_state::awaited;
   if (!name.empty() && is_down(*state, name)) return rollout::node_state::down;
-  return has_failing_disk(*state, name) ? rollout::node_state::disk_failing : rollout::node_state::up;
+  if (has_failing_disk(*state, name)) return rollout::node_state::disk_failing;
+  const bool is_out_of_service = is_drained(*state, name) || owner_.disruptions_.is_draining(name);
+  return is_out_of_service ? rollout::node_state::drained : rollout::node_state::up;
 }
 
-std::size_t rollout_view::count_serving(const std::string& application) const {
-  const auto state = replica_.current();
-  const auto* stored = state->view.state.find_application(application);
-  const auto is_serving = [&](const descriptor::server_entry& one) { return serves(*state, one.id); };
-  return stored != nullptr ? static_cast<std::size_t>(std::ranges::count_if(stored->owned->servers, is_serving)) : 0;
+std::vector<rollout::outage> rollout_view::outages(const rollout::disruption& wanted, rollout::direction way) const {
+  auto found = owner_.disruptions_.outages(wanted, driver_);
+  if (const auto kept = kept_services_.find(way); kept != kept_services_.end()) {
+    std::erase_if(found, [&](const auto& one) { return !kept->second.contains(in_lower_case(one.service)); });
+  }
+  return found;
 }
-
-bool rollout_view::is_member(const std::string& id) const { return registry::is_member(*replica_.current(), id); }
 
 bool rollout_view::should_run(const rollout::record::step& step) const {
-  return registry::should_run(*replica_.current(), step.server, step.was_running, /*is_wanted=*/is_member(step.server));
+  const auto state = replica_.current();
+  return registry::should_run(*state, step.server, step.was_running, /*is_wanted=*/is_member(*state, step.server));
+}
+
+bool rollout_view::is_busy(const std::string& application) const {
+  return owner_.rollouts_.is_busy(driver_, application);
 }
 
 bool rollout_view::may_lack_steps(const rollout::record& progress) const {

@@ -72,14 +72,18 @@ bool serves(const published_state& state, const std::string& server) {
          status.condition.check_failure.empty();
 }
 
+std::string_view service_name_of(const descriptor::server_entry& server) {
+  std::string_view name;
+  for (const auto& property : server.server->propertySet.properties) {
+    if (property.name == "Muster.Service.Name") name = property.value;
+  }
+  return name;
+}
+
 bool is_member(const published_state& state, const std::string& server) {
   const auto* deployed = state.view.state.find_server(server);
   if (deployed == nullptr) return false;
-  const auto& properties = deployed->entry.server->propertySet.properties;
-  const auto names_service = [](const auto& entry) {
-    return entry.name == "Muster.Service.Name" && !entry.value.empty();
-  };
-  if (std::ranges::any_of(properties, names_service)) return true;
+  if (!service_name_of(deployed->entry).empty()) return true;
   const auto& adapters = state.view.state.find_application(deployed->application->text())->owned->adapters;
   return std::ranges::any_of(
       adapters, [&](const auto& adapter) { return adapter.server == server && !adapter.replica_group.empty(); });
@@ -95,6 +99,11 @@ bool should_run(const published_state& state, const std::string& server, bool wa
 bool is_down(const published_state& state, const std::string& node) {
   const auto* found = state.nodes.activity.nodes.find(node);
   return found == nullptr || found->presence == locator::node_presence::silent;
+}
+
+bool is_drained(const published_state& state, const std::string& node) {
+  const auto* found = state.nodes.nodes.find(node);
+  return found != nullptr && found->condition && found->condition->is_drained;
 }
 
 bool has_failing_disk(const published_state& state, const std::string& node) {

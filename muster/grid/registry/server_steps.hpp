@@ -17,11 +17,14 @@ namespace muster::registry {
 [[nodiscard]] bool serves(const published_state& state, const std::string& server);
 /// Whether the server is in a replica group, or is an instance of a deployed service.
 [[nodiscard]] bool is_member(const published_state& state, const std::string& server);
+/// Empty unless the server is an instance of a deployed service.
+[[nodiscard]] std::string_view service_name_of(const descriptor::server_entry& server);
 /// Whether a deployed server must be active after an update. With `is_wanted`, one that starts on demand must be.
 [[nodiscard]] bool should_run(const published_state& state, const std::string& server, bool was_running,
                               bool is_wanted);
 /// Whether the node has no session or has fallen silent, and is not expected back within seconds.
 [[nodiscard]] bool is_down(const published_state& state, const std::string& node);
+[[nodiscard]] bool is_drained(const published_state& state, const std::string& node);
 /// Whether the node says so, and is new enough to keep its servers running meanwhile.
 [[nodiscard]] bool has_failing_disk(const published_state& state, const std::string& node);
 

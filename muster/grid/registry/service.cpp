@@ -411,11 +411,12 @@ void service::set_condition(node_protocol::daemon_condition condition) {
 }
 
 void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
-                                  std::vector<std::string> ids) {
+                                  std::vector<std::string> ids, std::map<std::string, std::string> waits) {
   auto endpoints = publisher_.own_endpoints();
   endpoints.driven_rollouts = std::move(row_keys);
   endpoints.rollout_users = std::move(users);
   endpoints.rollout_ids = std::move(ids);
+  endpoints.rollout_waits = std::move(waits);
   announce(endpoints);
 }
 

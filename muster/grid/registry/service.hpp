@@ -144,7 +144,7 @@ class service {
   void set_url(std::string url);
   /// Likewise for the rollouts that this master drives, and who has begun each. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
-                           std::vector<std::string> ids);
+                           std::vector<std::string> ids, std::map<std::string, std::string> waits);
   /// See `publisher::check_all_run`. Call it on the strand.
   [[nodiscard]] result<void> check_all_run(catalog::release needed) const { return publisher_.check_all_run(needed); }
   /// During a move from IceGrid: what is wrong with it, or nothing.

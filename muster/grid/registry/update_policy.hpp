@@ -31,7 +31,8 @@ struct update_policy {
   bool spares_rollout{false};
   /// With `waits`: how long each server must keep passing.
   duration stable_time{};
-  /// With `waits`: the servers of a node that is down are not tried.
+  /// With `waits`: the servers of a node that is down are not tried. A rollout may then also restart the last
+  /// available instance of a service.
   bool allows_down_nodes{false};
   /// If set, the change fails unless the application still has this `tag_of`. It needs `is_reviewed`.
   std::optional<std::string> expected_tag{};

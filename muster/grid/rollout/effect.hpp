@@ -38,7 +38,15 @@ struct effect {
 };
 
 /// What an operator who waits for a rollout wants of it.
-enum class goal : std::uint8_t { complete, complete_without_down_nodes, undo };
+enum class goal : std::uint8_t { complete, complete_without_down_nodes, undo, undo_without_down_nodes };
+
+[[nodiscard]] constexpr bool undoes(goal wanted) noexcept {
+  return wanted == goal::undo || wanted == goal::undo_without_down_nodes;
+}
+/// Whether the operator has given `--allow-down`.
+[[nodiscard]] constexpr bool allows_down(goal wanted) noexcept {
+  return wanted == goal::complete_without_down_nodes || wanted == goal::undo_without_down_nodes;
+}
 
 /// The answers for those operators.
 struct ending {

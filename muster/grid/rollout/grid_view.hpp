@@ -1,26 +1,40 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "muster/grid/catalog/rollout_log.hpp"
+#include "muster/grid/rollout/disruption.hpp"
 
 namespace muster::rollout {
 
 using record = catalog::rollout_record;
 
+/// A rollout goes back after its first failure, or when an operator undoes it. A restart has no steps to undo.
+enum class direction : std::uint8_t { forward, back };
+
+/// How an update changes the set of servers. It is empty for a restart.
+struct scope {
+  std::set<std::string> added{};
+  std::vector<std::string> removed{};  ///< they stop only when the update is complete
+  std::vector<std::string> target{};   ///< all servers of the target descriptor
+};
+
 /// An `awaited` node is expected to connect within seconds, as after a reload.
-enum class node_state : std::uint8_t { up, awaited, down, disk_failing };
+enum class node_state : std::uint8_t { up, awaited, down, disk_failing, drained };
 
 struct server_view {
-  std::string application{};  ///< empty if the server no longer exists
-  std::string node{};         ///< where it is deployed now; empty until an update has added it
-  std::string target_node{};  ///< where its step puts it
-  bool is_reported{false};    ///< by its node; otherwise the rest is unknown
-  bool is_disabled{false};    ///< by an operator, or because its node is drained
-  bool serves{false};         ///< it is active, and passes its check
-  bool is_starting{false};    ///< it should run, and has neither passed nor failed yet
-  bool is_faulty{false};      ///< the grid reports a problem about it
+  std::string application{};    ///< empty if the server no longer exists
+  std::string node{};           ///< where it is deployed now; empty until an update has added it
+  std::string target_node{};    ///< where its step puts it
+  std::string previous_node{};  ///< where its step back puts it; empty if the update adds it
+  bool is_reported{false};      ///< by its node; otherwise the rest is unknown
+  bool is_disabled{false};      ///< by an operator, or because its node is drained
+  bool serves{false};           ///< it is active, and passes its check
+  bool is_starting{false};      ///< it should run, and has neither passed nor failed yet
+  bool is_faulty{false};        ///< the grid reports a problem about it
   bool runs_or_fails{false};
   std::int32_t pid{0};
   std::string last_failure{};     ///< why a process last crashed or could not start
@@ -36,9 +50,8 @@ class grid_view {
   [[nodiscard]] virtual server_view server(const std::string& id) const = 0;
   /// The empty name gives `up`.
   [[nodiscard]] virtual node_state node(const std::string& name) const = 0;
-  [[nodiscard]] virtual std::size_t count_serving(const std::string& application) const = 0;
-  /// Whether the server is in a replica group, or is an instance of a service.
-  [[nodiscard]] virtual bool is_member(const std::string& id) const = 0;
+  /// The result of `find_outages`, without the services that the rollout removes if it ends in this direction.
+  [[nodiscard]] virtual std::vector<outage> outages(const disruption& wanted, direction way) const = 0;
   /// Whether the server must be active with the descriptor that it has now.
   [[nodiscard]] virtual bool should_run(const record::step& step) const = 0;
   /// Whether another rollout keeps this one from stopping a server of the application.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/base/invariant.hpp"
+#include "muster/base/shell_word.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
 
 namespace muster::rollout {
@@ -12,7 +13,7 @@ namespace {
 
 /// The machine of the former master may only be restarting.
 constexpr duration node_return_time = std::chrono::seconds{15};
-/// How long a rollout waits for machines without which it would empty a service.
+/// How long a rollout waits for machines or instances without which it would empty a service.
 constexpr duration node_return_time_max = std::chrono::minutes{5};
 /// A node reports a failing disk within this time.
 constexpr duration disk_report_time = node_protocol::disk_patience + std::chrono::seconds{6};
@@ -39,13 +40,13 @@ void machine::resume() {
 
 void machine::handle_request(goal wanted, const std::string& user) {
   has_operator_ = true;
-  if (wanted == goal::complete_without_down_nodes) record_.allows_down_nodes = true;
-  if (wanted != goal::undo || is_ending()) return;
+  if (allows_down(wanted)) record_.allows_down_nodes = true;
+  if (!undoes(wanted) || is_ending()) return;
   record_.is_undo_asked = true;
   if (direction_ == direction::back) return;
   turn_back(fmt::format("'{}' has asked for that", user));
   // The server may take minutes to fail.
-  if (phase_ == phase::proving || phase_ == phase::observing) advance();
+  if (phase_ == phase::proving || phase_ == phase::observing || phase_ == phase::awaiting_spare) advance();
 }
 
 void machine::handle_outcome(std::uint64_t ticket, const result<void>& outcome) {
@@ -78,6 +79,7 @@ void machine::await(phase next) {
   ++ticket_;
   effect_.reset();
   deadline_.reset();
+  wait_reason_.clear();
 }
 
 void machine::request(phase next, effect wanted) {
@@ -87,6 +89,7 @@ void machine::request(phase next, effect wanted) {
     if (record_.is_restart()) wanted.what = action::store_record;
     wanted.progress = std::make_shared<const record>(record_);
     stored_step_count_ = record_.steps.size();
+    last_stored_direction_ = direction_;
   }
   effect_ = std::move(wanted);
 }
@@ -98,7 +101,13 @@ bool machine::is_wait_over(instant now) {
     case phase::awaiting_nodes:
       return has_operator_ || has_waited(node_return_time) || std::ranges::none_of(nodes_of(record_, grid_), is_down);
     case phase::awaiting_safety:
-      return has_waited(node_return_time_max) || is_doubtful() || is_safe_to_resume(record_, grid_);
+      if (has_waited(node_return_time_max) || is_doubtful() || is_safe_to_resume(record_, changes_, grid_)) return true;
+      note_wait_reason(predict_obstacle(record_, changes_, grid_));
+      return false;
+    case phase::awaiting_spare:
+      if (has_waited(node_return_time_max) || has_setback() || !must_wait_for_spare()) return true;
+      note_wait_reason(find_next_obstacle());
+      return false;
     case phase::awaiting_turn_to_repeat:
     case phase::awaiting_turn:
       return has_turned() ||
@@ -107,10 +116,10 @@ bool machine::is_wait_over(instant now) {
     case phase::withdrawing:
     case phase::withdrawing_removed:
       // If the other servers fail during the delay, clients need the withdrawn ones back at once.
-      if (direction_ == direction::back) return phase_ == phase::withdrawing_removed || has_turned();
+      if (has_turned()) return true;
       if (!has_waited(withdrawal_watch_interval)) return false;
       deadline_ = now + withdrawal_watch_interval;
-      return !may_go_forward();
+      return !may_stop_withdrawn();
     default: return false;
   }
 }
@@ -125,15 +134,21 @@ void machine::conclude_phase(const result<void>& outcome) {
     case phase::awaiting_turn_to_repeat:
       if (has_turned() || may_leave_out(record_, step_.index, grid_)) return prove_server();
       if (grid_.server(step_.server).pid != record_.steps[step_.index].stopped_pid) return prove_server();
-      return request(phase::restarting, restart);
+      if (!find_step_obstacle(step_.server, record_, changes_, grid_)) return request(phase::restarting, restart);
+      --record_.switched;
+      withdrawn_.push_back(step_.server);
+      return advance();
 
     case phase::between_steps: return advance();
     case phase::awaiting_turn: return check_server();
+    case phase::awaiting_spare:
+      if (has_setback() || !must_wait_for_spare()) return advance();
+      return interrupt({errc::conflict, to_string(find_next_obstacle().value())});
     case phase::checking: return conclude_check(outcome);
     case phase::awaiting_disk_report:
       if (!may_leave_out(record_, step_.index, grid_)) note_failure(step_.index, cause_.message);
       return advance();
-    case phase::withdrawing: return step_.way == direction::back || may_go_forward() ? switch_server() : advance();
+    case phase::withdrawing: return may_stop_withdrawn() ? switch_server() : advance();
     case phase::switching:
       if (!outcome) return conclude_step(outcome);
       if (record_.is_restart()) return request(phase::restarting, restart);
@@ -158,7 +173,7 @@ void machine::conclude_phase(const result<void>& outcome) {
       return advance();
 
     case phase::withdrawing_removed:
-      return may_go_forward() ? request(phase::committing, {action::commit_target}) : advance();
+      return may_stop_withdrawn() ? request(phase::committing, {action::commit_target}) : advance();
     case phase::committing:
       // A node that was left out for its disk says that it has not installed the server.
       return end({record_.left_out.empty() ? outcome : result<void>{},
@@ -170,6 +185,14 @@ void machine::conclude_phase(const result<void>& outcome) {
     case phase::interrupting: return abandon(cause_);
     case phase::ended: return;
   }
+}
+
+void machine::note_wait_reason(const std::optional<obstacle>& found) {
+  const auto name = shell_word(record_.applications.front());
+  const auto resume = fmt::format("`muster app resume {} --allow-down`", name);
+  wait_reason_ = found ? to_string(*found, resume)
+                       : "some of its servers are starting or on nodes that are down; skip those nodes with " + resume;
+  if (direction_ == direction::forward) wait_reason_ += fmt::format("; `muster app undo {}` cancels the rollout", name);
 }
 
 void machine::check_invariants() const {
@@ -193,13 +216,35 @@ bool machine::is_replacing_in(const std::string& application) const {
   return phase_ >= phase::withdrawing && phase_ <= phase::proving && step_.application == application;
 }
 
+disruption machine::pending_disruption() const {
+  if (phase_ == phase::withdrawing_removed || phase_ == phase::committing) {
+    return final_disruption(record_, changes_, grid_);
+  }
+  disruption out{disruption::kind::restart};
+  if (is_replacing_in(step_.application)) out.servers.insert(step_.server);
+  if (!rolls_back_failure(record_)) return out;
+  // This rollback will stop all of its remaining servers without asking.
+  for (std::size_t index = 0; index < record_.switched; ++index) out.servers.insert(record_.steps[index].server);
+  return out;
+}
+
+std::optional<std::string> machine::server_bound_for(const std::string& node) const {
+  if (!is_replacing_in(step_.application)) return std::nullopt;
+  const auto server = grid_.server(step_.server);
+  const auto& destination = step_.way == direction::forward ? server.target_node : server.previous_node;
+  return destination == node ? std::optional{step_.server} : std::nullopt;
+}
+
 // --- Resuming ---
 
 void machine::decide_to_resume() {
   if (is_doubtful()) return interrupt({errc::conflict, "this master may lack some of its steps"});
-  if (!is_safe_to_resume(record_, grid_)) return interrupt({errc::conflict, "too few of its servers have returned"});
+  if (!is_safe_to_resume(record_, changes_, grid_)) {
+    const auto found = predict_obstacle(record_, changes_, grid_);
+    return interrupt({errc::conflict, found ? to_string(*found) : "its nodes or servers have not returned in time"});
+  }
   // The machine of the former master is no reason to fail.
-  const bool may_omit_nodes = record_.was_taken_over || record_.allows_down_nodes;
+  const bool may_omit_nodes = record_.was_taken_over || skips_down_nodes(record_);
   if (direction_ == direction::forward) (void)leave_out_down_nodes(record_, may_omit_nodes, grid_);
   // A proof before the end of the review could see the old process.
   request(phase::reviewing, {action::review_progress});
@@ -233,16 +278,35 @@ void machine::advance() {
     note_failure(*lost, fmt::format("node '{}' of server '{}' has gone down", grid_.server(id).target_node, id));
     return advance();
   }
-  if ((lost || !goes_forward) && !withdrawn_.empty()) {
+  if (!withdrawn_.empty() && (lost || !goes_forward || find_next_obstacle())) {
     return request(phase::between_steps,
                    {.what = action::reinstate, .subjects = std::exchange(withdrawn_, {}), .time = record_.delay});
   }
   if (lost) return resume();
-  const bool has_step = record_.switched != (goes_forward ? record_.steps.size() : 0);
-  if (record_.is_restart() && !(goes_forward && has_step)) return end_restart();
-  if (!has_step) return goes_forward ? complete_update() : request(phase::storing_failures, {action::store_progress});
-  open_step(goes_forward ? record_.switched : record_.switched - 1, direction_);
+  if (record_.is_restart() && !(goes_forward && has_next_step())) return end_restart();
+  if (must_wait_for_spare()) {
+    // If the master were replaced while an undo waits that is not stored, its successor would complete the update.
+    if (last_stored_direction_ != direction_) return request(phase::between_steps, {action::store_progress});
+    return await(phase::awaiting_spare);
+  }
+  if (has_next_step()) return begin_next_step();
+  goes_forward ? complete_update() : request(phase::storing_failures, {action::store_progress});
+}
+
+void machine::begin_next_step() {
+  // The step of an unavailable server can repair it, which then frees the last available one.
+  const auto index = find_possible_step().value_or(next_step());
+  if (index != next_step()) std::swap(record_.steps[index], record_.steps[next_step()]);
+  open_step(next_step(), direction_);
   await(phase::awaiting_turn);
+}
+
+bool machine::has_next_step() const noexcept {
+  return record_.switched != (direction_ == direction::forward ? record_.steps.size() : 0);
+}
+
+std::size_t machine::next_step() const noexcept {
+  return direction_ == direction::forward ? record_.switched : record_.switched - 1;
 }
 
 void machine::open_step(std::size_t index, direction way) {
@@ -266,11 +330,11 @@ void machine::conclude_check(const result<void>& checked) {
   if (!checked && (is_forward || grid_.node(grid_.server(step_.server).node) != node_state::down)) {
     cause_ = checked.error();
     const bool may_be_disk = cause_.code == errc::io_error || cause_.code == errc::outcome_unknown;
-    if (is_forward && may_be_disk && record_.allows_down_nodes) return await(phase::awaiting_disk_report);
+    if (is_forward && may_be_disk && skips_down_nodes(record_)) return await(phase::awaiting_disk_report);
     note_failure(step_.index, cause_.message);
     return is_forward ? advance() : interrupt({errc::conflict, cause_.message});
   }
-  if (has_turned() || grid_.is_busy(step_.application)) return advance();
+  if (has_turned() || grid_.is_busy(step_.application) || find_next_obstacle()) return advance();
   if (!must_prove()) return switch_server();
   withdrawn_.push_back(step_.server);
   const auto delay = record_.steps[step_.index].failures.empty() ? record_.delay : duration{};
@@ -331,21 +395,47 @@ std::optional<machine::step_failure> machine::find_late_failure() const {
   return std::nullopt;
 }
 
-bool machine::may_go_forward() const {
-  if (phase_ == phase::withdrawing_removed && find_missing_successor(record_, changes_, grid_)) return false;
-  return direction_ == direction::forward && !find_late_failure() && !find_lost_spare(record_, changes_, grid_);
+bool machine::has_setback() const {
+  return direction_ == direction::forward && (find_late_failure() || find_lost_spare(record_, changes_, grid_));
 }
+
+// --- The last instance ---
+
+std::optional<obstacle> machine::find_next_obstacle() const {
+  if (has_next_step()) return find_step_obstacle(record_.steps[next_step()].server, record_, changes_, grid_);
+  return direction_ == direction::forward ? find_final_obstacle(record_, changes_, grid_) : std::nullopt;
+}
+
+std::optional<std::size_t> machine::find_possible_step() const {
+  const bool goes_forward = direction_ == direction::forward;
+  const auto count = goes_forward ? record_.steps.size() - record_.switched : record_.switched;
+  for (std::size_t offset = 0; offset < count; ++offset) {
+    const auto index = goes_forward ? next_step() + offset : next_step() - offset;
+    if (!find_step_obstacle(record_.steps[index].server, record_, changes_, grid_)) return index;
+  }
+  return std::nullopt;
+}
+
+bool machine::must_wait_for_spare() const {
+  const auto found = find_next_obstacle();
+  if (!found) return false;
+  if (!has_next_step()) return found->cause.is_temporary();
+  // The wait for another rollout has no time limit, so it belongs to `awaiting_turn`.
+  return !grid_.is_busy(grid_.server(found->cause.server).application) && !find_possible_step();
+}
+
+bool machine::may_stop_withdrawn() const { return !has_turned() && !has_setback() && !find_next_obstacle(); }
 
 // --- Ends ---
 
 void machine::complete_update() {
   // The replicas count an update as complete only if its stored record has no step left.
   if (stored_step_count_ != record_.steps.size()) return request(phase::between_steps, {action::store_progress});
-  if (const auto index = find_missing_successor(record_, changes_, grid_)) {
-    note_failure(*index, fmt::format("server '{}' is disabled or drained, so it cannot replace those that would go",
-                                     record_.steps[*index].server));
+  if (const auto found = find_next_obstacle()) {
+    turn_back(to_string(*found));
     return advance();
   }
+  step_ = {.way = direction::forward};
   withdrawn_ = changes_.removed;
   request(phase::withdrawing_removed, {.what = action::withdraw, .subjects = withdrawn_, .time = record_.delay});
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "muster/grid/rollout/effect.hpp"
+#include "muster/grid/rollout/obstacle.hpp"
 #include "muster/grid/rollout/plan.hpp"
 
 namespace muster::rollout {
@@ -18,6 +19,9 @@ namespace muster::rollout {
 /// `switching` stores the step before the server stops. So a replaced master stops no server, and its successor needs
 /// only the record: it waits for the nodes, and repeats the open step. At the first failure a restart ends, and an
 /// update takes the same steps backwards.
+///
+/// Before and during each withdrawal, the machine checks that the service keeps another instance. If it would not, the
+/// machine puts the server back, and takes another server's step first or waits in `awaiting_spare`.
 class machine {
  public:
   /// `grid` must outlive this object.
@@ -49,6 +53,12 @@ class machine {
   [[nodiscard]] bool is_ending() const noexcept { return phase_ >= phase::committing; }
   /// Whether a server of the application is withdrawn or down because of this rollout.
   [[nodiscard]] bool is_replacing_in(const std::string& application) const;
+  /// The servers on which other operations must not rely.
+  [[nodiscard]] disruption pending_disruption() const;
+  /// The server that the open step is replacing, if it is to start on this node.
+  [[nodiscard]] std::optional<std::string> server_bound_for(const std::string& node) const;
+  /// What the rollout is waiting for, and what an operator can do. Empty unless it waits for a node or an instance.
+  [[nodiscard]] const std::string& wait_reason() const noexcept { return wait_reason_; }
 
  private:
   enum class phase : std::uint8_t {
@@ -57,6 +67,7 @@ class machine {
     awaiting_safety,
     awaiting_turn_to_repeat,
     awaiting_turn,
+    awaiting_spare,
     awaiting_disk_report,
     // All others wait for the outcome of an effect. A withdrawal also ends when the rollout cannot go forward.
     between_steps,
@@ -87,12 +98,14 @@ class machine {
   [[nodiscard]] bool is_wait_over(instant now);
   /// The transition out of the current phase.
   void conclude_phase(const result<void>& outcome);
+  void note_wait_reason(const std::optional<obstacle>& found);
   void check_invariants() const;
 
   void decide_to_resume();
   void repeat_open_step();
   /// Chooses the next step, or the end.
   void advance();
+  void begin_next_step();
   void open_step(std::size_t index, direction way);
   void check_server();
   void conclude_check(const result<void>& checked);
@@ -109,7 +122,17 @@ class machine {
   void note_failure(std::size_t index, const std::string& message);
   /// A server that has failed after its proof.
   [[nodiscard]] std::optional<step_failure> find_late_failure() const;
-  [[nodiscard]] bool may_go_forward() const;
+  [[nodiscard]] bool has_next_step() const noexcept;
+  [[nodiscard]] std::size_t next_step() const noexcept;
+  /// What stands in the way of the next step, or of the commit if no step is left.
+  [[nodiscard]] std::optional<obstacle> find_next_obstacle() const;
+  /// The first of the remaining steps that has no obstacle.
+  [[nodiscard]] std::optional<std::size_t> find_possible_step() const;
+  [[nodiscard]] bool must_wait_for_spare() const;
+  /// Whether the rollout has lost a server or a node on which it was relying.
+  [[nodiscard]] bool has_setback() const;
+  /// Whether the withdrawn servers may stop.
+  [[nodiscard]] bool may_stop_withdrawn() const;
   /// The rollout has turned back during a step forward.
   [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }
   [[nodiscard]] bool must_prove() const { return record_.is_restart() || grid_.should_run(record_.steps[step_.index]); }
@@ -124,8 +147,8 @@ class machine {
   struct {
     std::size_t index{0};
     direction way{};
-    std::string server;
-    std::string application;
+    std::string server{};
+    std::string application{};
   } step_;
   std::uint64_t ticket_{0};
   std::optional<effect> effect_;
@@ -134,10 +157,12 @@ class machine {
 
   bool has_operator_{false};
   std::size_t stored_step_count_{0};
+  direction last_stored_direction_{direction_};
   std::vector<std::string> withdrawn_;         ///< servers that may be out of their groups, and have not been stopped
   std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when it passed
   error cause_{};                              ///< for `awaiting_disk_report` and `interrupting`
   std::string failure_on_way_back_;
+  std::string wait_reason_;
 };
 
 }  // namespace muster::rollout

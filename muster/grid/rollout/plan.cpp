@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/grid/rollout/obstacle.hpp"
+
 namespace muster::rollout {
 namespace {
 
@@ -9,25 +11,11 @@ bool is_away(const record::step& step, const grid_view& grid) {
   return grid.node(grid.server(step.server).target_node) == node_state::down;
 }
 
-/// Whether the remaining steps would leave an application without a server, because nodes are down.
-bool would_cause_outage(const record& progress, const grid_view& grid) {
-  const bool goes_forward = stored_direction(progress) == direction::forward;
-  std::set<std::string> weakened;  // applications
-  std::set<std::string> to_be_stopped;
-  std::size_t away_count = 0;
-  for (std::size_t index = 0; index < progress.steps.size(); ++index) {
-    const auto server = grid.server(progress.steps[index].server);
-    if (grid.node(server.target_node) == node_state::down) {
-      weakened.insert(server.application);
-      ++away_count;
-    } else if (server.serves && goes_forward == (index >= progress.switched)) {
-      to_be_stopped.insert(server.application);
-    }
-  }
-  if (away_count == 0 || progress.allows_down_nodes) return false;
-  return away_count == progress.steps.size() || std::ranges::any_of(weakened, [&](const std::string& application) {
-           return to_be_stopped.contains(application) && grid.count_serving(application) == 1;
-         });
+/// Whether the remaining steps need a node that is down.
+bool misses_node(const record& progress, const scope& changes, const grid_view& grid) {
+  const auto away = std::ranges::count_if(progress.steps, [&](const auto& step) { return is_away(step, grid); });
+  if (away == 0 || progress.allows_down_nodes) return false;
+  return away == std::ssize(progress.steps) || predict_obstacle(progress, changes, grid);
 }
 
 }  // namespace
@@ -52,7 +40,12 @@ result<record> plan(record options, const std::vector<std::string>& servers, con
     const auto server = grid.server(step.server);
     return !server.serves || server.is_faulty;
   });
-  return leave_out_down_nodes(options, options.allows_down_nodes, grid).map([&] { return std::move(options); });
+  return leave_out_down_nodes(options, skips_down_nodes(options), grid).map([&] { return std::move(options); });
+}
+
+bool skips_down_nodes(const record& progress) {
+  // The update that an undo reverses was completed by a new master, so the former master's node is probably down.
+  return progress.allows_down_nodes || progress.kind == catalog::rollout_kind::undo;
 }
 
 void leave_out(record& progress, std::size_t index) {
@@ -68,7 +61,7 @@ bool may_leave_out(const record& progress, std::size_t index, const grid_view& g
   const bool is_in_place = server.is_reported && server.node == server.target_node;
   if (!progress.is_restart() && progress.steps.size() == 1 && !is_in_place) return false;
   const auto node = grid.node(server.target_node);
-  return progress.allows_down_nodes && (node == node_state::down || node == node_state::disk_failing);
+  return skips_down_nodes(progress) && (node == node_state::down || node == node_state::disk_failing);
 }
 
 result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_view& grid) {
@@ -95,7 +88,7 @@ std::vector<std::string> nodes_of(const record& progress, const grid_view& grid)
   return {names.begin(), names.end()};
 }
 
-bool is_safe_to_resume(const record& progress, const grid_view& grid) {
+bool is_safe_to_resume(const record& progress, const scope& changes, const grid_view& grid) {
   const bool goes_forward = stored_direction(progress) == direction::forward;
   for (std::size_t index = 0; index < progress.steps.size(); ++index) {
     const auto server = grid.server(progress.steps[index].server);
@@ -103,27 +96,14 @@ bool is_safe_to_resume(const record& progress, const grid_view& grid) {
     if (grid.node(server.target_node) == node_state::awaited) return false;
     if (server.is_starting && !is_open && !progress.is_undo_asked) return false;
   }
-  return progress.is_undo_asked || !would_cause_outage(progress, grid);
+  return progress.is_undo_asked || !misses_node(progress, changes, grid);
 }
 
 std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes, const grid_view& grid) {
   const bool stops_more = progress.switched != progress.steps.size() || !changes.removed.empty();
-  if (!stops_more || !would_cause_outage(progress, grid)) return std::nullopt;
+  if (!stops_more || !misses_node(progress, changes, grid)) return std::nullopt;
   const auto lost = std::ranges::find_if(progress.steps, [&](const auto& step) { return is_away(step, grid); });
   return static_cast<std::size_t>(lost - progress.steps.begin());
-}
-
-std::optional<std::size_t> find_missing_successor(const record& progress, const scope& changes, const grid_view& grid) {
-  const auto is_listed = [&](const std::string& id) {
-    const auto server = grid.server(id);
-    return server.serves && !server.is_disabled;
-  };
-  if (std::ranges::none_of(changes.removed, is_listed) || std::ranges::any_of(changes.target, is_listed)) return {};
-  for (std::size_t index = 0; index < progress.steps.size(); ++index) {
-    const auto& id = progress.steps[index].server;
-    if (changes.added.contains(id) && grid.server(id).is_disabled && grid.is_member(id)) return index;
-  }
-  return std::nullopt;
 }
 
 }  // namespace muster::rollout

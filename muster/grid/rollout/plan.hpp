@@ -1,7 +1,6 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -10,22 +9,15 @@
 /// The decisions of a rollout that depend only on its record and on the state of the grid.
 namespace muster::rollout {
 
-/// A rollout goes back after its first failure, or when an operator undoes it. A restart has no steps to undo.
-enum class direction : std::uint8_t { forward, back };
 /// The stored format has no field for the direction, only the reason for going back.
 [[nodiscard]] direction stored_direction(const record& progress);
-
-/// How an update changes the set of servers. It is empty for a restart.
-struct scope {
-  std::set<std::string> added{};
-  std::vector<std::string> removed{};  ///< they stop only when the update is complete
-  std::vector<std::string> target{};   ///< all servers of the target descriptor
-};
 
 /// Gives a new record a step for each server. Those that serve come last, so that their groups get help first. Fails
 /// like `leave_out_down_nodes`.
 [[nodiscard]] result<record> plan(record options, const std::vector<std::string>& servers, const grid_view& grid);
 
+/// Whether the rollout goes on without the nodes that are down.
+[[nodiscard]] bool skips_down_nodes(const record& progress);
 /// The server of an update then gets the target when the rollout is complete.
 void leave_out(record& progress, std::size_t index);
 [[nodiscard]] bool may_leave_out(const record& progress, std::size_t index, const grid_view& grid);
@@ -33,13 +25,10 @@ void leave_out(record& progress, std::size_t index);
 [[nodiscard]] result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_view& grid);
 
 [[nodiscard]] std::vector<std::string> nodes_of(const record& progress, const grid_view& grid);
-/// No node or server is about to return, and the missing ones leave each application a server to spare.
-[[nodiscard]] bool is_safe_to_resume(const record& progress, const grid_view& grid);
-/// The first step whose node is down, if going on without it would stop the last server that serves.
+/// No node or server is about to return, and the missing ones leave each service an instance to spare.
+[[nodiscard]] bool is_safe_to_resume(const record& progress, const scope& changes, const grid_view& grid);
+/// The first step whose node is down, if going on without it would stop the last instance of a service.
 [[nodiscard]] std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes,
                                                          const grid_view& grid);
-/// The step of an added member that is disabled, if the only servers that serve are those to be removed.
-[[nodiscard]] std::optional<std::size_t> find_missing_successor(const record& progress, const scope& changes,
-                                                                const grid_view& grid);
 
 }  // namespace muster::rollout

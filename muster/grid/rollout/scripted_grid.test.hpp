@@ -40,6 +40,11 @@ class scripted_grid final : public grid_view {
     options.id = "id";
     master.emplace(plan(std::move(options), changes_.target, *this).value(), changes_, *this).begin();
   }
+  /// What would make the master reject the rollout; empty if nothing would.
+  [[nodiscard]] std::string predict(record options = {}) const {
+    const auto found = predict_obstacle(plan(std::move(options), changes_.target, *this).value(), changes_, *this);
+    return found ? to_string(*found) : "";
+  }
   /// The successor knows only what is stored.
   void replace_master() {
     pending.reset();
@@ -82,10 +87,10 @@ class scripted_grid final : public grid_view {
 
   [[nodiscard]] server_view server(const std::string& id) const override {
     const auto& one = servers.at(id);
-    server_view out{"app", one.version != 0 ? id : "", id};
+    server_view out{"app", one.version != 0 ? id : "", id, changes_.added.contains(id) ? "" : id};
     if (one.version == 0 || node(id) == node_state::down) return out;
     out.is_reported = out.runs_or_fails = true;
-    out.is_disabled = one.is_disabled;
+    out.is_disabled = one.is_disabled || node(id) == node_state::drained;
     out.is_faulty = one.starts != 0 && broken.contains(id + std::to_string(one.version));
     out.serves = !out.is_faulty;
     out.pid = 100 + one.starts;
@@ -96,11 +101,15 @@ class scripted_grid final : public grid_view {
   [[nodiscard]] node_state node(const std::string& name) const override {
     return nodes.contains(name) ? nodes.at(name) : node_state::up;
   }
-  [[nodiscard]] std::size_t count_serving(const std::string&) const override {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(servers, [&](auto& one) { return server(one.first).serves; }));
+  [[nodiscard]] std::vector<outage> outages(const disruption& wanted, direction) const override {
+    protected_service service{"web"};
+    for (const auto& [id, one] : servers) {
+      auto state = one.is_withdrawn ? availability::withdrawn : availability::available;
+      if (!server(id).serves || server(id).is_disabled) state = availability::unavailable;
+      if (one.version != 0) service.instances.push_back({id, state, "is away"});
+    }
+    return find_outages({&service, 1}, wanted, other_stops);
   }
-  [[nodiscard]] bool is_member(const std::string&) const override { return true; }
   [[nodiscard]] bool should_run(const record::step& one) const override { return servers.at(one.server).version != 0; }
   [[nodiscard]] bool is_busy(const std::string&) const override { return has_other_rollout; }
   [[nodiscard]] bool may_lack_steps(const record&) const override { return is_forced; }
@@ -108,6 +117,7 @@ class scripted_grid final : public grid_view {
   std::map<std::string, process> servers;
   std::map<std::string, node_state> nodes;
   std::set<std::string> broken;  ///< such as "b2": server `b` cannot start in version 2
+  pending_stops other_stops;
   bool has_other_rollout{false};
   bool is_forced{false};
   instant now{};

@@ -14,7 +14,12 @@ bool awaits_slaves(const registry::published_state& state, const catalog::rollou
 }
 
 json::value reason_to_wait(const call& asked, const catalog::rollout_record* record) {
-  if (record == nullptr || !awaits_slaves(*asked.state, *record)) return nullptr;
+  if (record == nullptr) return nullptr;
+  const auto* master = asked.state->replicas->find(asked.state->master_name);
+  if (master != nullptr && master->rollout_waits.contains(record->id)) {
+    return text(master->rollout_waits.at(record->id));
+  }
+  if (!awaits_slaves(*asked.state, *record)) return nullptr;
   return "this master has restarted and may have been replaced, so it waits for a slave, or for `muster app resume`";
 }
 
@@ -130,8 +135,11 @@ void resume_rollout(const call& asked) {
 }
 
 void undo_rollout(const call& asked) {
-  asked.replica.administration->rollouts().resume(asked.caller, asked.name, rollout::goal::undo,
-                                                  asked.then(list_applications));
+  using enum rollout::goal;
+  const auto allows_down = asked.flag("allow-down");
+  if (!allows_down) return asked.refuse(allows_down.error());
+  asked.replica.administration->rollouts().resume(
+      asked.caller, asked.name, *allows_down ? undo_without_down_nodes : undo, asked.then(list_applications));
 }
 
 }  // namespace muster::api

@@ -37,6 +37,7 @@ constexpr auto later_parameters = std::to_array<std::pair<const char*, catalog::
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
 constexpr route_needs for_master{right::admin, route_kind::change};
+constexpr route_needs for_disruptions{right::admin, route_kind::disruption, release_with::last_instance_rule};
 constexpr route_needs for_registrants{right::register_services, route_kind::change};
 constexpr route_needs for_tokens{right::admin, route_kind::change, release_with::tokens};
 
@@ -86,14 +87,14 @@ constexpr auto routes = std::to_array<route>({
      revoke_node,
      {"until"}},
     {"GET", "/api/v1/revocations", for_readers, list_revocations},
-    {"POST", "/api/v1/nodes/*/drain", for_admins, drain_node, {"delay", "force"}},
+    {"POST", "/api/v1/nodes/*/drain", for_disruptions, drain_node, {"delay", "force"}},
     {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
     {"GET", "/api/v1/servers", for_readers, list_servers, {"id", "node", "app", "group"}},
     {"GET", "/api/v1/servers/*", for_readers, describe_server},
     {"GET", "/api/v1/servers/*/logs", for_admins, read_server_log, {"file", "lines", "cursor", "node"}},
     {"POST", "/api/v1/servers/*/start", for_admins, start_server},
     {"POST", "/api/v1/servers/*/stop", for_admins, stop_server},
-    {"POST", "/api/v1/servers/*/restart", for_admins, restart_server, {"delay", "stable"}},
+    {"POST", "/api/v1/servers/*/restart", for_disruptions, restart_server, {"delay", "stable", "allow-down"}},
     {"POST", "/api/v1/servers/*/enable", for_admins, enable_server},
     {"POST", "/api/v1/servers/*/disable", for_admins, disable_server},
     {"POST", "/api/v1/servers/*/signal", for_admins, signal_server, {"signal"}},
@@ -104,7 +105,7 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/applications/*", for_readers, describe_application},
     {"DELETE", "/api/v1/applications/*", for_master, remove_application},
     {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout, {"allow-down"}},
-    {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout},
+    {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout, {"allow-down"}},
     {"GET", "/api/v1/applications/*/versions", for_readers, list_versions},
     {"GET", "/api/v1/applications/*/rollback", for_admins, describe_rollback, {"version", "start-first"}},
     {"POST",
@@ -205,9 +206,13 @@ route_needs needs_of(const request& asked, std::string_view own_replica) {
     return {needs.right, route_kind::change, release_with::reads_at_master};
   }
   const bool rejoins_here = (*found)->handler == rejoin_replica && target->segments.at(name_index) == own_replica;
-  if (rejoins_here || flag_of(*target, "stale").value_or(false)) needs.kind = route_kind::local;
+  const bool is_forced_drain = (*found)->handler == drain_node && flag_of(*target, "force").value_or(false);
+  if (rejoins_here || is_forced_drain || flag_of(*target, "stale").value_or(false)) needs.kind = route_kind::local;
   if ((*found)->handler == sync_application && target->parameters.contains("force")) {
     needs.since = std::max(needs.since, release_with::forced_sync);
+  }
+  if ((*found)->handler == undo_rollout && target->parameters.contains("allow-down")) {
+    needs.since = release_with::last_instance_rule;
   }
   for (const auto& [name, since] : later_parameters) {
     if (target->parameters.contains(name)) needs.since = std::max(needs.since, since);

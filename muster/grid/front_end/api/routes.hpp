@@ -55,10 +55,11 @@ struct backend {
 };
 
 enum class route_kind : std::uint8_t {
-  local,      ///< any replica answers
-  change,     ///< only the master does
-  promotion,  ///< the master does, or else `replica_named_by` the request
-  stream,     ///< the door subscribes to a `live_feed`
+  local,       ///< any replica answers
+  change,      ///< only the master does
+  promotion,   ///< the master does, or else `replica_named_by` the request
+  disruption,  ///< the master does if it can, because it knows what other commands are stopping; or else any replica
+  stream,      ///< the door subscribes to a `live_feed`
 };
 
 /// What a door must know of a request before it reads the body.
