@@ -62,6 +62,7 @@ void rollout_drill::begin_round(machine& master) {
   round_ = {round_.number + 1, run_.now(), processes(), release, release};
   if (run_.random.chance(1, 3)) {
     drain_all();
+    watch_closely(processes());
     return run_.clock.after(run_.up_to(seconds{2}), [this, &master] {
       begin_rollouts(master);
       round_.may_fail = true;
@@ -209,13 +210,20 @@ void rollout_drill::check_withdrawals() {
   }
 }
 
+void rollout_drill::check_continuity(const process_list& before, const process_list& after) {
+  if (std::ranges::any_of(before, [&](const auto& process) { return after.contains(process.first); })) return;
+  run_.report_violation("a rollout or a drain leaves the service empty");
+}
+
+void rollout_drill::watch_closely(const process_list& before) {
+  const auto current = processes();
+  check_continuity(before, current);
+  if (run_.now() < round_.quiet_at) run_.clock.after(milliseconds{5}, [this, current] { watch_closely(current); });
+}
+
 void rollout_drill::watch() {
   const auto before = std::exchange(last_seen_, processes());
-  const bool has_served =
-      std::ranges::any_of(before, [&](const auto& process) { return last_seen_.contains(process.first); });
-  if (round_.number != 0 && !has_served && !round_.may_be_empty) {
-    return run_.report_violation("a rollout or a drain leaves the service empty");
-  }
+  if (round_.number != 0 && !round_.may_be_empty && run_.now() >= round_.quiet_at) check_continuity(before, last_seen_);
   check_withdrawals();
   const auto age = run_.now() - round_.began_at;
   if (age > seconds{150}) return run_.report_violation("the rollouts do not end with new processes of their release");

@@ -13,7 +13,8 @@ namespace muster::sim::grid {
 /// machines. There are no other faults, and no operator helps. It promises that:
 ///
 /// 1. Some healthy process of the service lasts through each half second, if it has two copies or starts first. To lose
-///    the machine of a copy, it needs three.
+///    the machine of a copy, it needs three. During drains that period is 5 ms, because a copy may take over as soon
+///    as it has started.
 /// 2. Each rollout ends, and all copies then run the stored version. That is the previous one after a broken release or
 ///    an acknowledged undo. Otherwise all copies have new processes of the wanted one, unless a machine was lost or
 ///    drained.
@@ -50,6 +51,8 @@ class rollout_drill {
   void disturb();
   void cut_power(machine& victim);
   void watch();
+  void watch_closely(const process_list& before);
+  void check_continuity(const process_list& before, const process_list& after);
   void check_withdrawals();
   [[nodiscard]] bool is_settled(const machine* master) const;
   [[nodiscard]] IceGrid::ApplicationDescriptor descriptor_for(version release) const;

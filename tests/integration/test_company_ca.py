@@ -66,7 +66,8 @@ class CompanyCATest(test_agent.AgentTest):
     def test_a_slave_whose_certificate_has_expired_does_not_replace_a_working_master(self):
         master = self.start_alone("a").wait_joined()
         self.grid.add_server("b", master, "--tls", self.ca.issue("b", ends=15 / 86400)).start()
-        self.wait_problem(master, "has expired")
+        wait_until(lambda: any(one["subject_type"] == "replica" and "has expired" in one["message"]
+                               for one in master.api().get("/problems")), "the master knows of the expiry")
         self.assertIn("replace its certificate", master.muster("replicas", "promote", "b", status=1))
         self.assertRegex(master.muster("replicas", "list"), r"a +master")
 

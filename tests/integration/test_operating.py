@@ -121,7 +121,7 @@ class DrainTest(OperatorTest):
 
     def test_a_drain_empties_a_group_only_if_it_is_forced(self):
         self.muster("nodes", "drain", "node1", "--delay", "0s")
-        self.assertIn("could serve in: group", self.muster("nodes", "drain", "node2", status=1))
+        self.assertIn("leave 'group' without", self.muster("nodes", "drain", "node2", status=1))
         self.assertEqual(self.ask("group"), "b")
         self.muster("nodes", "drain", "node2", "--force", "--delay", "0s")
         self.wait_problems("group_unavailable group")

@@ -55,6 +55,22 @@ class RebuiltServersTest(EqualServersTest):
         self.agent.reload()
         self.check_remedies()
 
+    def test_neither_a_drain_nor_a_restore_stops_the_last_instance_of_a_kept_program(self) -> None:
+        self.bootstrap(self.a)
+        self.agent.start()
+        self.deploy("web")
+        self.command("backup", "save", self.folder / "backup")
+        self.command("run", "web", "--keep", "--start-first", "--env", "V=2")
+        pid = self.a.api().get("/servers/web-1b")["pid"]
+        self.wipe(*self.servers)
+        self.bootstrap(self.a)
+        self.a.wait_health({"n/web-1b": "passing"}, "web")
+        for words in (("nodes", "drain", "n"), ("backup", "restore", self.folder / "backup")):
+            self.assertIn("stopping server 'web-1b' would leave 'web'", self.command(*words, status=1))
+        self.assertTrue(is_alive(pid))
+        self.command("backup", "restore", self.folder / "backup", "--allow-down")
+        self.a.wait_health({"n/web-1": "passing"}, "web")
+
     def test_an_automatic_bootstrap_with_an_empty_arbiter_stops_no_program(self) -> None:
         options = [list(server.options) for server in self.servers]
 

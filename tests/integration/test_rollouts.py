@@ -169,7 +169,7 @@ class OutageTest(RolloutTest):
         pids = self.servers("pid")
         command = self.hold("run", "web", "--keep", "--start-first", "--env", "V=2")
         self.muster("servers", "disable", "web-1b")
-        self.assertIn("restored, because server 'web-1b' is disabled", self.release(command, status=1))
+        self.assertRegex(self.release(command, status=1), "restored, because .*'web-1b' is disabled")
         self.assertEqual(self.servers("pid"), pids)
 
     def test_two_restarts_do_not_withdraw_both_copies(self):

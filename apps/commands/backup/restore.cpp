@@ -81,7 +81,10 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
     if (operate::field(node, "state") == "up") absent.erase(operate::field(node, "name"));
   }
   if (absent.empty()) return {};
-  return fail(errc::conflict, "servers cannot run on '{}' now, so this needs --allow-down", fmt::join(absent, "', '"));
+  return fail(errc::conflict,
+              "servers cannot run on '{}' now, so this needs --allow-down, which also accepts an outage while the last "
+              "instance of a service restarts",
+              fmt::join(absent, "', '"));
 }
 
 void print_steps(std::span<const restore_step> steps, const catalog::state& current) {

@@ -61,7 +61,9 @@ result<boost::json::value> send_application(const restore_step& step, const cata
                                             const operate::api_client& master, bool allows_down) {
   operate::pairs parameters;
   // An update that stops no server in turn has no instance to protect, and must not wait for nodes that are down.
-  if (allows_down || !rolls_servers(step, before)) parameters.emplace_back("allow-down", "true");
+  if (allows_down || (before != nullptr && !rolls_servers(step, before))) parameters.emplace_back("allow-down", "true");
+  // A new application does not roll, but with this the master protects the servers that nodes have kept.
+  if (before == nullptr) parameters.emplace_back("rolling", "true");
   auto change = step.changes.front();
   if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {
     catalog::omit_strategy(change);

@@ -242,7 +242,7 @@ void administration::begin_drain(const requester& caller, const std::string& nam
                                  bool is_forced, const done& answer) {
   const auto state = ports_.service.current();
   rollout::disruption wanted{rollout::disruption::kind::removal, rollouts_.servers_bound_for(name)};
-  for (const auto& server : state->view.state.servers()) {
+  for (const auto& server : state->client_view().state.servers()) {
     if (server.entry.node == name) wanted.servers.insert(server.entry.id);
   }
   std::vector<std::string> outages;

@@ -11,6 +11,12 @@ namespace {
 
 using instance_state = rollout::availability;
 
+/// Also finds a server that its node keeps although the database lacks it.
+const deployment::reported_server* report_of(const published_state& state, const std::string& id) {
+  const bool is_deployed = state.view.state.find_server(id) != nullptr;
+  return (is_deployed ? state.nodes.servers : state.nodes.leaving_servers).find(id);
+}
+
 /// Combines what a service or a group makes of a server with the latest report of that server's node.
 rollout::instance instance_for(const published_state& state, const std::string& id, const std::string& node,
                                instance_state judged) {
@@ -22,7 +28,7 @@ rollout::instance instance_for(const published_state& state, const std::string& 
   }
   if (is_down(state, node)) return unavailable(fmt::format("is on node '{}', which is down", node));
   if (is_drained(state, node)) return unavailable(fmt::format("is on node '{}', which is drained", node));
-  const auto* reported = state.nodes.servers.find(id);
+  const auto* reported = report_of(state, id);
   if (reported == nullptr) return unavailable("is not installed");
   const auto& condition = reported->status.condition;
   if (!reported->status.is_enabled) return unavailable("is disabled");
@@ -40,6 +46,11 @@ rollout::instance instance_for(const published_state& state, const std::string& 
 }
 
 instance_state availability_of(const published_state& state, const descriptor::adapter_entry& member) {
+  if (state.view.state.find_server(member.server) == nullptr) {
+    const auto* kept = report_of(state, member.server);
+    const bool is_active = kept != nullptr && kept->status.state == node_protocol::server_state::active;
+    return is_active ? instance_state::available : instance_state::unavailable;
+  }
   if (!problems::obstacle_of(member, state.view.state, state.nodes).empty()) return instance_state::unavailable;
   const auto& server = state.view.state.find_server(member.server)->entry;
   const bool starts_on_demand = server.server->activation == "on-demand" || descriptor::has_session_activation(server);
@@ -85,7 +96,7 @@ rollout::protected_service to_protected(const published_state& state, const serv
 
 std::vector<rollout::protected_service> protected_services_of(const published_state& state,
                                                               const std::set<std::string>& servers) {
-  const auto& stored = state.view.state;
+  const auto& stored = state.client_view().state;
   std::set<std::string> applications;
   std::set<std::string> service_names;
   for (const auto& id : servers) {

@@ -29,11 +29,11 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
     names.push_back(fmt::format("'{}' of application '{}'", server, application));
   }
   return {kind::servers_kept,
-          fmt::format(
-              "node '{}' keeps server {}{}, whose deployment the master lacks; restore each application with "
-              "`muster backup restore DIR`, `muster run` or `muster app sync`, or stop it as in `muster app remove {}`",
-              node, fmt::join(names, ", "), names.size() < kept.size() ? " and more" : "",
-              shell_word(kept.begin()->second))};
+          fmt::format("node '{}' keeps server {}{}, whose deployment the master lacks; restore each application with "
+                      "`muster backup restore DIR`, or deploy the running version on the same nodes with `muster run "
+                      "--on` or `muster app sync`; or stop it as in `muster app remove {}`",
+                      node, fmt::join(names, ", "), names.size() < kept.size() ? " and more" : "",
+                      shell_word(kept.begin()->second))};
 }
 
 /// An agent's word revokes nothing, so an operator must repeat what all replicas have lost.
