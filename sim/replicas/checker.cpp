@@ -313,6 +313,9 @@ void checker::check_success(node_index index, const call& request, serial number
   if (!violation_.empty()) return;
   require(!record->confirmed, index, "gives the serial {} to two calls", number);
   record->confirmed = true;
+  // A master whose changes an operator has given up can return in a later term, and then uses their serials again.
+  const auto term = master_history.terms.current();
+  if (std::exchange(views_[index].confirming_term, term) != term) views_[index].last_confirmed = 0;
   require(number.value() > views_[index].last_confirmed, index, "answers change {} after change {}", number,
           views_[index].last_confirmed);
   views_[index].last_confirmed = number.value();

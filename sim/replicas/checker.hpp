@@ -90,8 +90,9 @@ class checker {
   struct view {
     replication::history history;
     std::uint64_t rows_digest{0};
-    bool copy_ordered{false};         ///< an operator has asked for a copy, by `copy_from` or a rejoin
-    std::uint64_t last_confirmed{0};  ///< the serial of the last change that the running process confirmed
+    bool copy_ordered{false};             ///< an operator has asked for a copy, by `copy_from` or a rejoin
+    std::uint64_t last_confirmed{0};      ///< the serial of the last change that the running process confirmed
+    replication::term confirming_term{};  ///< in which it did so
     std::uint64_t turns{0};
     std::uint64_t commits{0};
     /// Set when the replica gets its first database or the operator replaces it. Cleared when the replica is active.

@@ -134,11 +134,13 @@ void recovery::check_handover() {
 }
 
 void recovery::check_arbiter_without_writes() {
-  const auto losses = [this] {
-    const auto kind = static_cast<std::size_t>(replication::event_kind::slave_dropped);
+  // A slave that has left opens a new session, or is still missing at the end. Ended sessions prove nothing, because
+  // that of a cancelled rejoin may time out now.
+  const auto sessions = [this] {
+    const auto kind = static_cast<std::size_t>(replication::event_kind::slave_opened);
     return kind < cluster_.event_counts().size() ? cluster_.event_counts()[kind] : 0;
   };
-  const auto losses_before = losses();
+  const auto sessions_before = sessions();
   const duration timeout = cluster_.settings().options.takeover_timeout;
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.arbiter().set_fault(i, simulated_arbiter::fault::refuses_writes);
@@ -148,7 +150,8 @@ void recovery::check_arbiter_without_writes() {
   check_change_succeeds();
   cluster_.arbiter().heal();
   static_cast<void>(wait_until([] { return false; }, 2 * timeout));
-  if (losses() != losses_before) cluster_.checks().on_violation("a slave has left because the arbiter refused writes");
+  if (sessions() == sessions_before && has_converged()) return;
+  cluster_.checks().on_violation("a slave has left because the arbiter refused writes");
 }
 
 void recovery::check_full_disk() {
