@@ -344,7 +344,7 @@ class ConsoleTest(ServiceTest):
         self.start_as_admin()
         self.grid.add("slave1").start()
         self.open("replicas")
-        self.page.wait_text("Yes:", "tbody")
+        self.page.wait_text("Only if you promote it", "tbody")
         self.assertIn("hands over", self.page.confirm("Promote"))
         self.page.wait_text("Promote a slave: done")
         self.page.wait_text("slave1", "[aria-rowindex='2']")

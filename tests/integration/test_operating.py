@@ -119,6 +119,12 @@ class DrainTest(OperatorTest):
         self.muster("nodes", "resume", "node1")
         self.wait_new_process("a")
 
+    def test_a_restart_does_not_empty_a_group_while_the_other_node_is_drained(self):
+        self.muster("nodes", "drain", "node1", "--delay", "0s")
+        self.assertIn("leave 'group' without", self.muster("servers", "restart", "b", status=1))
+        self.muster("servers", "restart", "b", "--allow-down", "--delay", "0s")
+        self.assertEqual(self.ask("group"), "b")
+
     def test_a_drain_empties_a_group_only_if_it_is_forced(self):
         self.muster("nodes", "drain", "node1", "--delay", "0s")
         self.assertIn("leave 'group' without", self.muster("nodes", "drain", "node2", status=1))
