@@ -78,9 +78,10 @@ class StrangerTest(NodeTest):
 
     def test_the_node_follows_a_new_grid_at_the_endpoint_that_its_configuration_names(self):
         self.master.stop()
-        self.start_stranger_at(self.master)
+        stranger = self.start_stranger_at(self.master)
         self.wait_event("strange", "started")
-        self.wait_event("real", "ended")
+        stranger.wait_log("event=problem_found kind=servers_kept subject=node1")
+        self.assertNotIn("ended", self.grid.journal("real"))
 
 
 if __name__ == "__main__":
