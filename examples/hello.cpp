@@ -19,7 +19,7 @@ const muster::cluster_key<hello> hello_key{"hello"};
 
 }  // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   muster::node node{argc, argv, {.holds_readiness = true}};
   if (node.arguments() == std::vector<std::string>{"ask"}) {
     // The ask waits until this node has joined, and has found a greeter.
@@ -32,4 +32,7 @@ int main(int argc, char** argv) {
     return fmt::format("Hello {}, I am {}", request.from, name);
   });
   return node.run();
+} catch (const muster::refused& failure) {
+  fmt::print(stderr, "error: {}\n", failure.what());
+  return 1;
 }

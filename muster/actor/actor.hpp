@@ -9,6 +9,7 @@
 #include "muster/actor/cell.hpp"
 #include "muster/actor/request.hpp"
 #include "muster/actor/spawning.hpp"
+#include "muster/base/any_duration.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -19,12 +20,21 @@ template <typename M>
 class actor_context;
 template <typename T>
 class awaitable;
+class actor_system;
+
+namespace receptionist {
+class handle;
+}
 
 namespace actor_kernel {
 template <typename M>
 class typed_cell;
 /// Marks the classes that derive from `actor_of`.
 struct has_handlers {};
+
+template <typename A, typename M>
+concept copyable_alternative_of =
+    is_variant<M> && !is_variant<A> && accepts_message<M, A> && std::copy_constructible<A>;
 }  // namespace actor_kernel
 
 /// The base class of an actor that handles messages of type M, one at a time. Its state needs no lock: its functions
@@ -73,6 +83,10 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
 
   [[nodiscard]] actor_ref<M> self() const;
   [[nodiscard]] const std::string& path() const noexcept;
+  /// The actor system that runs this actor.
+  [[nodiscard]] actor_system& system() const;
+  /// The receptionist of that system. Throws `refused` if none is running. It is defined in receptionist.hpp.
+  [[nodiscard]] muster::receptionist::handle receptionist() const;
   [[nodiscard]] instant now() const;
   /// When the caller of the current request gives up, also after a `co_await`. It is `instant_never` unless the request
   /// names its `reply` and was asked.
@@ -103,10 +117,13 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   void unwatch(const any_ref& target);
 
   /// Delivers the message to this actor once, after `delay`, even if the mailbox is full.
-  timer_id after(duration delay, M message);
-  /// Delivers a copy of the message to this actor after each `period`, which must be above zero. If the actor falls
-  /// behind, it skips the ticks that it missed.
-  timer_id every(duration period, M message) requires std::copy_constructible<M>;
+  timer_id after(any_duration delay, M message);
+  /// Delivers a copy of the message to this actor after each `period`. If the actor falls behind, it skips the ticks
+  /// that it missed. Throws `refused` unless the period is above zero.
+  timer_id every(any_duration period, M message) requires std::copy_constructible<M>;
+  /// This overload copies only the given message, so the actor's other message types may be move-only.
+  template <actor_kernel::copyable_alternative_of<M> A>
+  timer_id every(any_duration period, A message);
   /// Cancels a timer, even if it has expired and its message is already queued. Returns false if the timer was not
   /// pending.
   bool cancel(timer_id id);
@@ -120,7 +137,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   ///
   /// Unless `is_safe_to_repeat(error)`, `target` may have handled the request, or may still handle it later.
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
-  void ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
+  void ask(const actor_ref<Request>& target, MakeRequest&& make_request, any_duration timeout, OnReply&& on_reply);
 
   // The next five functions start work that a coroutine can await. They are defined in coroutine.hpp.
 
@@ -128,19 +145,19 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// with a callback, or the error that the handler has returned.
   template <typename Target, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const actor_ref<Target>& target, Request request,
-                                                    duration timeout = default_ask_timeout);
+                                                    any_duration timeout = default_ask_timeout);
   /// The same for a service or another router; see `router::ask`.
   template <actor_kernel::ask_target Router, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const Router& target, Request request,
-                                                    duration timeout = default_ask_timeout);
+                                                    any_duration timeout = default_ask_timeout);
   /// Sends `make_request(reply_to)`. Use it for a request that has no typed member `reply_to`.
   template <typename Reply, typename Target, typename MakeRequest>
-  awaitable<Reply> ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout);
+  awaitable<Reply> ask(const actor_ref<Target>& target, MakeRequest&& make_request, any_duration timeout);
   template <typename Target, actor_kernel::one_way_message<typename Target::message_type> Message,
             deletion_reason Why = actor_kernel::no_reply>
-  void ask(const Target&, const Message&, duration = {}) = delete;  // the message has no `reply` type
+  void ask(const Target&, const Message&, any_duration = {}) = delete;  // the message has no `reply` type
   /// Starts a timer.
-  awaitable<void> sleep(duration delay);
+  awaitable<void> sleep(any_duration delay);
   /// Calls `function(args...)` on a thread for blocking work. `co_await` rethrows its exception. The call may outlive
   /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into either. Like a
   /// child, a running call delays the actor's end or restart.

@@ -4,8 +4,13 @@
 #include <array>
 #include <charconv>
 #include <limits>
+#include <ostream>
 
 namespace muster {
+
+std::ostream& operator<<(std::ostream& out, printing::streamed<actor_address> address) {
+  return out << to_string(address.value);
+}
 
 std::string to_string(const actor_address& address) {
   return fmt::format("{}{}#{}", address.node.name, address.path, address.incarnation.value());

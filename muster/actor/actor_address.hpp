@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "muster/base/result.hpp"
+#include "muster/base/streamed.hpp"
 #include "muster/base/strong.hpp"
 
 namespace muster {
@@ -38,6 +39,7 @@ struct actor_address {
 
   friend bool operator==(const actor_address&, const actor_address&) = default;
   friend auto operator<=>(const actor_address&, const actor_address&) = default;
+  friend std::ostream& operator<<(std::ostream& out, printing::streamed<actor_address> address);
 };
 
 /// For display: "shop/user/api#17".

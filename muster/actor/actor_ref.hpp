@@ -52,6 +52,8 @@ class any_ref {
     return actor_kernel::compare_actors(*a.target_, *b.target_);
   }
   [[nodiscard]] std::size_t hash() const noexcept { return target_ ? target_->hash() : 0; }
+  /// Prints the path, as fmt does.
+  friend std::ostream& operator<<(std::ostream& out, printing::streamed<any_ref> ref);
   /// For Boost's containers.
   friend std::size_t hash_value(const any_ref& ref) noexcept { return ref.hash(); }
 
@@ -144,7 +146,7 @@ class actor_ref : public any_ref {
   template <std::same_as<M> N>
   requires std::copy_constructible<N>
   void tell(const N& message) const {
-    if (target_) tell(M{message});
+    if (target_) tell(M(message));
   }
   /// The message carries this trace, whatever the `current_trace()` is.
   void tell(const std::optional<trace_context>& trace, M message) const {

@@ -9,7 +9,8 @@
 namespace muster {
 namespace {
 
-std::shared_ptr<actor_kernel::kernel_state> make_kernel(std::string name, const actor_system_options& options) {
+std::shared_ptr<actor_kernel::kernel_state> make_kernel(actor_system& owner, std::string name,
+                                                        const actor_system_options& options) {
   if (auto checked = actor_kernel::check_name("the name of an actor system", name); !checked) {
     throw refused{std::move(checked).error()};
   }
@@ -26,6 +27,7 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(std::string name, const 
   kernel_options.node = options.node;
   if (kernel_options.node.name.empty()) kernel_options.node.name = name;
   kernel_options.name = std::move(name);
+  kernel_options.owner = &owner;
   kernel_options.log = options.log;
   kernel_options.batch_max = options.batch_max;
   kernel_options.dead_letter_lines_max = options.dead_letter_lines_max;
@@ -37,10 +39,16 @@ std::shared_ptr<actor_kernel::kernel_state> make_kernel(std::string name, const 
 
 }  // namespace
 
+actor_system& actor_kernel::system_of(const cell& actor) {
+  // An actor that is still busy when the shutdown times out may outlive its system.
+  if (actor.kernel().has_stopped()) throw refused{{errc::unavailable, "the actor system has stopped"}};
+  return actor.kernel().owner();
+}
+
 actor_system::actor_system(std::string name, const actor_system_options& options)
     : executor_{options.runs_on},
       shutdown_timeout_{options.shutdown_timeout},
-      kernel_{make_kernel(std::move(name), options)} {}
+      kernel_{make_kernel(*this, std::move(name), options)} {}
 
 actor_system::~actor_system() {
   // The result can be ignored: actors that did not stop in time have been logged.
@@ -70,7 +78,7 @@ void actor_system::begin_shutdown() { kernel_->begin_shutdown(); }
 
 bool actor_system::has_stopped() const noexcept { return kernel_->has_stopped(); }
 
-result<void> actor_system::shutdown(duration timeout) { return kernel_->shutdown(timeout); }
+result<void> actor_system::shutdown(any_duration timeout) { return kernel_->shutdown(timeout); }
 
 result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_address& address) const {
   if (auto* const receiver = actor_kernel::decoding_scope::receiver_at(address)) return receiver;

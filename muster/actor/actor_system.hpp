@@ -16,6 +16,7 @@
 #include "muster/actor/remote.hpp"
 #include "muster/actor/stopped_endpoint.hpp"
 #include "muster/actor/trace_hooks.hpp"
+#include "muster/base/build_flags.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -94,7 +95,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// function instead of waiting on a future.
   template <typename Reply, typename Request, typename MakeRequest>
   [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& target, MakeRequest&& make_request,
-                                               duration timeout) {
+                                               any_duration timeout) {
     actor_kernel::future_answer<Reply> answer;
     auto future = answer.promise.get_future();
     actor_kernel::ask<Reply>(kernel_, target, std::forward<MakeRequest>(make_request), timeout, std::move(answer));
@@ -102,9 +103,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   }
   /// Sends a request that names its reply, or sets `request.reply_to` and sends it.
   template <typename Target, actor_kernel::askable Request>
-  [[nodiscard]] std::future<result<actor_kernel::answer_type<Request>>> ask(const actor_ref<Target>& target,
-                                                                            Request request,
-                                                                            duration timeout = default_ask_timeout) {
+  [[nodiscard]] std::future<result<actor_kernel::answer_type<Request>>> ask(
+      const actor_ref<Target>& target, Request request, any_duration timeout = default_ask_timeout) {
     actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
     auto future = answer.promise.get_future();
     actor_kernel::ask_request(kernel_, target, std::move(request), timeout, std::move(answer));
@@ -114,7 +114,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// Like the last `ask`, for a program with its own event loop. Calls `on_reply(result<Reply>)` exactly once, on a
   /// thread of the pool. Only once the system stops may it run on any thread, also inside this call.
   template <typename Target, actor_kernel::askable Request, typename OnReply>
-  void ask(const actor_ref<Target>& target, Request request, duration timeout, OnReply on_reply) {
+  void ask(const actor_ref<Target>& target, Request request, any_duration timeout, OnReply on_reply) {
     actor_kernel::ask_request(kernel_, target, std::move(request), timeout,
                               actor_kernel::callback_answer<OnReply>{kernel_, std::move(on_reply)});
   }
@@ -177,7 +177,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// messages; then they only finish their current message. If actors are still busy at the timeout, fails with
   /// a `timed_out` error that names them. Those actors get no more messages, but their threads cannot be interrupted.
   /// Do not call this from inside an actor.
-  [[nodiscard]] result<void> shutdown(duration timeout);
+  [[nodiscard]] result<void> shutdown(any_duration timeout);
 
   /// Internal: tells `spawn` to create actors below /user.
   [[nodiscard]] actor_kernel::spawn_location here() const { return {.kernel = kernel_}; }

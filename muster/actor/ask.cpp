@@ -1,6 +1,7 @@
 #include "muster/actor/ask.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
@@ -70,14 +71,17 @@ class pending_ask::answer_signal final : public envelope {
   ~answer_signal() override {
     ask_->is_answer_queued_ = false;
     if (ask_->is_stopped()) return;
-    ask_->fail_with({errc::incompatible, fmt::format("the answer '{}' could not be read", message_->type()->log_name)});
+    ask_->fail_with({errc::incompatible, fmt::format("the answer '{}' from the node '{}' could not be read{}{}",
+                                                     declared_part(message_->type()->log_name), message_->sender().name,
+                                                     failure_.empty() ? "" : ": ", failure_)});
   }
-  void deliver(cell& to) override { to.decode_in_turn(*message_, *ask_); }
+  void deliver(cell& to) override { failure_ = to.decode_in_turn(*message_, *ask_); }
   [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
 
  private:
   const boost::intrusive_ptr<pending_ask> ask_;
   const std::unique_ptr<undecoded_message> message_;
+  std::string failure_;
 };
 
 tell_outcome pending_ask::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) {

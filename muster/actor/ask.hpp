@@ -146,7 +146,7 @@ class typed_ask final : public pending_ask {
     // The actor system drops its references to `self`, but the sender's ref keeps `self` alive.
     const auto completing = self.end();
     if (!completing) return self.refuse_late_answer(type_of<A>, mode.refusal);
-    result<Reply> outcome{Reply(std::forward<A>(answer))};
+    result<Reply> outcome{tl::in_place, Reply(std::forward<A>(answer))};
     forget_fate(*outcome);
     self.count(/*failure=*/nullptr);
     self.complete_(std::move(outcome));

@@ -6,7 +6,6 @@
 
 #include "muster/actor/spawn_options.hpp"
 #include "muster/actor/work_state.hpp"
-#include "muster/base/invariant.hpp"
 
 /// 1 if `co_await self.ask(...)` compiles. g++ 12 would destroy the members of temporaries in such a statement twice.
 #if defined(__clang__) || __GNUC__ >= 13
@@ -55,6 +54,7 @@ class [[nodiscard]] awaitable {
   [[nodiscard]] const std::shared_ptr<actor_kernel::typed_work_state<T>>& state() const noexcept { return state_; }
 
   [[nodiscard]] result<T>& outcome() const {
+    if (!state_) throw refused{{errc::invalid_argument, "this awaitable has been moved from"}};
     state_->check_readable();
     return *state_->outcome;
   }
@@ -65,8 +65,9 @@ class [[nodiscard]] awaitable {
     if constexpr (!std::is_void_v<T>) return *outcome();
   }
   [[nodiscard]] T* operator->() const { return std::addressof(**this); }
+  /// Throws `refused` if the work has succeeded.
   [[nodiscard]] const muster::error& error() const {
-    MUSTER_INVARIANT(!outcome(), "only work that has failed has an error");
+    if (outcome()) throw refused{{errc::invalid_argument, "error() was called on work that has succeeded"}};
     return outcome().error();
   }
 

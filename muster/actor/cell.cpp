@@ -236,18 +236,19 @@ bool cell::notify_drained() noexcept {
 
 void undecoded_message::deliver(cell& to) { to.decode_in_turn(*this, to); }
 
-void cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept {
+std::string cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept {
   const envelope* const former_next = inbox_.next_link(instance_.used_coroutines());
   decoding_thread_.store(static_cast<const void*>(&running_actor), std::memory_order_relaxed);
-  message.decode_for(receiver);
+  std::string failure = message.decode_for(receiver);
   decoding_thread_.store(nullptr, std::memory_order_relaxed);
   envelope* const decoded = inbox_.next_link(instance_.used_coroutines());
-  if (decoded == former_next || &receiver != this) return;
+  if (decoded == former_next || &receiver != this) return failure;
   decoded->outlives_instance = message.outlives_instance;
   decoded->request = message.request;
   decoded->trace = message.trace;
   decoded->queued_at = message.queued_at;
   if (message.request) intake_.handle_decoded(*message.request);
+  return failure;
 }
 
 }  // namespace muster::actor_kernel

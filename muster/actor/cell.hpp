@@ -122,7 +122,7 @@ class cell : public endpoint, public runnable {
   }
   /// Decodes the message for `receiver`. What that sends to this actor comes next, in the place of the current
   /// envelope.
-  void decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept;
+  std::string decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept;
 
  protected:
   explicit cell(init_args&& args);

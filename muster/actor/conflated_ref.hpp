@@ -94,7 +94,7 @@ class conflated_ref {
 
   /// Like `actor_ref::tell`. A replaced message does not count as a dead letter.
   void tell(M message) const {
-    if (accept_token_ == nullptr) return target_.tell(std::move(message));
+    if (slot_ == nullptr) return target_.tell(std::move(message));
     if (slot_->put(std::make_unique<M>(std::move(message)))) {
       (void)accept_token_(*actor_kernel::refs::target(target_), actor_kernel::slot_token<M>{slot_},
                           actor_kernel::send_mode{});

@@ -45,7 +45,7 @@ struct awaited_answer {
 template <typename M>
 template <typename Target, actor_kernel::askable Request>
 awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const actor_ref<Target>& target, Request request,
-                                                                    duration timeout) {
+                                                                    any_duration timeout) {
   actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_};
   awaitable work{answer.state};
   actor_kernel::ask_request(cell_.shared_kernel(), target, std::move(request), timeout, std::move(answer), &cell_);
@@ -55,7 +55,7 @@ awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const actor_
 template <typename M>
 template <actor_kernel::ask_target Router, actor_kernel::askable Request>
 awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const Router& target, Request request,
-                                                                    duration timeout) {
+                                                                    any_duration timeout) {
   actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_};
   awaitable work{answer.state};
   target.start_ask(std::move(request), timeout, std::move(answer), &cell_);
@@ -64,7 +64,8 @@ awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const Router
 
 template <typename M>
 template <typename Reply, typename Target, typename MakeRequest>
-awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout) {
+awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequest&& make_request,
+                                       any_duration timeout) {
   actor_kernel::awaited_answer<Reply> answer{cell_};
   awaitable work{answer.state};
   actor_kernel::ask<Reply>(cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
@@ -73,7 +74,7 @@ awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequ
 }
 
 template <typename M>
-awaitable<void> actor_context<M>::sleep(duration delay) {
+awaitable<void> actor_context<M>::sleep(any_duration delay) {
   return actor_kernel::start_sleep(cell_, delay);
 }
 

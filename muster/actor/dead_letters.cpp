@@ -1,8 +1,10 @@
 #include "muster/actor/dead_letters.hpp"
+#include "muster/actor/timer_key.hpp"
 
 #include <algorithm>
 #include <numeric>
 #include <optional>
+#include <ostream>
 #include <utility>
 
 namespace muster {
@@ -38,16 +40,20 @@ std::uint64_t dead_letters::count() const noexcept {
   });
 }
 
-void dead_letters::log(const dead_letter& entry, std::uint64_t left_out) const {
+void dead_letters::log(const dead_letter& entry, std::string_view cause, std::uint64_t left_out) const {
   event line{severity::warning, "dead_letter"};
   line.with("to", entry.to.address()).with("type", entry.type).with("reason", to_string(entry.reason));
   const auto& target = actor_kernel::refs::target(entry.to);
   if (target && !target->measured_key().empty()) line.with("key", target->measured_key());
   if (left_out != 0) line.with("left_out_before", left_out);
+  const bool is_certain = entry.reason != dead_letter_reason::may_have_arrived;
+  line.with("message", fmt::format("a message {} delivered{}{}", is_certain ? "was not" : "may not have been",
+                                   cause.empty() ? "" : ": ", cause));
   options_.log->write(line);
 }
 
-void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason) {
+void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason,
+                           std::string_view cause) {
   // Some messages are expected to reach a stopped actor, such as news for a subscriber that has just stopped.
   if (reason == dead_letter_reason::stopped && type.skips_dead_letter) return;
   increment_count(reason);
@@ -61,7 +67,7 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
     // Read the time only after checking `closed`: `now` calls the executor, which may be destroyed after shutdown.
     const instant now = options_.now();
     if (now >= locked.window_end) {
-      locked.window_end = now + options_.log_window;
+      locked.window_end = actor_kernel::deadline_after(now, options_.log_window);
       locked.lines_logged = 0;
     }
     if (locked.lines_logged >= options_.log_lines_max) {
@@ -70,7 +76,7 @@ void dead_letters::publish(const any_ref& to, const actor_kernel::message_type& 
     }
     ++locked.lines_logged;
     // Log under the lock, so that no write to the log happens after `close` has returned.
-    log(entry, std::exchange(locked.left_out, 0));
+    log(entry, cause, std::exchange(locked.left_out, 0));
   });
 
   for (const auto& subscriber : subscribers) {
@@ -105,3 +111,7 @@ void dead_letters::close() {
 }
 
 }  // namespace muster
+
+std::ostream& operator<<(std::ostream& out, muster::printing::streamed<muster::dead_letter_reason> reason) {
+  return out << to_string(reason.value);
+}

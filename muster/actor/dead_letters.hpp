@@ -31,6 +31,8 @@ enum class dead_letter_reason : std::uint8_t {
 inline constexpr std::size_t dead_letter_reasons = 8;
 
 [[nodiscard]] std::string_view to_string(dead_letter_reason reason) noexcept;
+template <>
+inline constexpr bool formats_by_name<dead_letter_reason> = true;
 
 namespace actor_kernel {
 /// Converts the outcome of a failed send to the reason for its dead letter.
@@ -59,7 +61,9 @@ class dead_letters {
   };
   explicit dead_letters(options settings) : options_{std::move(settings)} {}
 
-  void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason);
+  /// `cause` explains the reason in the log.
+  void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason,
+               std::string_view cause = {});
 
   /// Sends every later dead letter to `subscriber`, until the subscriber stops or unsubscribes. Subscribers are not
   /// told about undelivered `dead_letter` messages.
@@ -86,7 +90,7 @@ class dead_letters {
   void increment_count(dead_letter_reason reason) noexcept {
     counts_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   }
-  void log(const dead_letter& entry, std::uint64_t left_out) const;
+  void log(const dead_letter& entry, std::string_view cause, std::uint64_t left_out) const;
 
   const options options_;
   std::array<std::atomic<std::uint64_t>, dead_letter_reasons> counts_{};
@@ -94,3 +98,5 @@ class dead_letters {
 };
 
 }  // namespace muster
+
+std::ostream& operator<<(std::ostream& out, muster::printing::streamed<muster::dead_letter_reason> reason);

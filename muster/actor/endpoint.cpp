@@ -1,5 +1,6 @@
 #include "muster/actor/endpoint.hpp"
 
+#include "muster/actor/kernel_state.hpp"
 #include "muster/base/invariant.hpp"
 
 namespace muster::actor_kernel {
@@ -25,22 +26,45 @@ error with_fate(error cause, request_fate fate) noexcept {
   return cause;
 }
 
+std::string cause_of(tell_outcome outcome, const endpoint& to) {
+  switch (outcome) {
+    case tell_outcome::full:
+      return fmt::format("the send queue of the node '{}' has reached cluster.in-flight-bytes-max or 200,000 messages",
+                         to.kernel().node().name);
+    case tell_outcome::too_large:
+      return fmt::format("it exceeds cluster.frame-bytes-max of the node '{}'", to.kernel().node().name);
+    case tell_outcome::unsendable:
+      return "its type needs a message_name and serialisable members; a member such as a JSON value needs a "
+             "muster::codec";
+    default: return {};
+  }
+}
+
+error full_mailbox_error(const endpoint& to) {
+  return {errc::limit_exceeded,
+          fmt::format("the queue of messages for {} is full ({}); try again later", to.address(),
+                      to.stands_for_key() ? "mailbox.capacity, waiting_max or waiting_bytes_max" : "mailbox.capacity"),
+          /*has_reached_no_handler=*/true};
+}
+
 namespace {
 
 tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
   switch (outcome) {
     case tell_outcome::accepted: break;
     case tell_outcome::full:
-      return fail(errc::limit_exceeded, "the queue of messages for {} is full; try again later", to.address());
+      if (!to.is_remote()) return fail(full_mailbox_error(to));
+      return fail(errc::limit_exceeded, "the queue of messages for {} is full: {}; try again later", to.address(),
+                  cause_of(outcome, to));
     case tell_outcome::stopped: return fail(errc::unavailable, "{} has stopped", to.address());
     case tell_outcome::unsendable:
-      return fail(errc::unsupported,
-                  "this message cannot be sent to {} on another node: its type needs "
-                  "a message_name and serialisable members",
-                  to.address());
+      return fail(errc::unsupported, "this message cannot be sent to {} on another node: {}", to.address(),
+                  cause_of(outcome, to));
     case tell_outcome::too_large:
-      return fail(errc::limit_exceeded,
-                  "the message for {} is too large to send; shorten it or raise cluster.frame-bytes-max", to.address());
+      return fail(
+          errc::limit_exceeded,
+          "the message for {} is too large to send; shorten it or raise cluster.frame-bytes-max of the node '{}'",
+          to.address(), to.kernel().node().name);
     case tell_outcome::overloaded: return fail(errc::limit_exceeded, "{} is overloaded", to.address());
     case tell_outcome::unreachable:
       return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());

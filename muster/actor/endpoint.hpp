@@ -178,6 +178,11 @@ template <typename M, typename Endpoint>
 
 [[nodiscard]] std::strong_ordering compare_actors(const endpoint& a, const endpoint& b);
 
+/// The limit or the rule that has kept this node from sending a message to `to`. It is empty for the other outcomes.
+[[nodiscard]] std::string cause_of(tell_outcome outcome, const endpoint& to);
+/// The error for a message that did not fit into the queue of `to` on that actor's own node.
+[[nodiscard]] error full_mailbox_error(const endpoint& to);
+
 /// Converts a `tell_outcome` to a result. The error is `limit_exceeded` for `full`, `too_large` and `overloaded`,
 /// `unsupported` for `unsendable`, and `unavailable` for the other failures.
 [[nodiscard]] result<void> to_result(tell_outcome outcome, const endpoint& to);

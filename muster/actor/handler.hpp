@@ -77,7 +77,7 @@ struct answer_sender {
     if constexpr (!is_call_reply<Sent> && std::is_void_v<Reply>) {
       reply_to.tell(Sent{});
     } else if constexpr (!is_call_reply<Sent>) {
-      reply_to.tell(Sent{*std::move(outcome)});
+      reply_to.tell(Sent(*std::move(outcome)));
     } else if constexpr (std::is_void_v<Reply>) {
       reply_to.tell(Sent{{}, queued_time});
     } else {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 
 namespace muster::actor_kernel {
 
@@ -69,11 +70,6 @@ void handler_run::finish(request_outcome outcome) noexcept {
   span_.reset();
 }
 
-std::string_view shown_name(const message_type& type) noexcept {
-  constexpr std::string_view call_suffix = "#c";
-  std::string_view name = type.log_name;
-  if (name.ends_with(call_suffix)) name.remove_suffix(call_suffix.size());
-  return name;
-}
+std::string_view shown_name(const message_type& type) noexcept { return declared_part(type.log_name); }
 
 }  // namespace muster::actor_kernel

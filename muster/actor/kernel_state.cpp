@@ -223,6 +223,7 @@ void kernel_state::begin_shutdown(std::optional<duration> timeout) {
     return true;
   });
   if (!is_first) return;
+  if (on_shutdown_) on_shutdown_();
   auto settle_and_stop = [self = shared_from_this(), times] {
     settle(self, times, placed_actors::left_out, [self, times] { self->stop_user_actors(times); });
   };
@@ -245,14 +246,26 @@ void kernel_state::stop_user_actors(const stop_schedule& times) {
 }
 
 result<void> kernel_state::shutdown(duration timeout) {
+  if (has_stopped()) return {};
+  if (!wait_until_stopped(timeout)) {
+    give_up(timeout);
+    // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.
+    (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
+  }
+  // Another thread may wait too, as in `node::run`, and may be the one that has given up.
+  auto failure = directory_.with([](const directory& locked) { return locked.stop_failure; });
+  if (failure) return fail(*std::move(failure));
+  return {};
+}
+
+bool kernel_state::wait_until_stopped(duration timeout) {
   const instant start_time = executor_.now();
   begin_shutdown(timeout);
-  if (executor_.wait(stopped_, stop_schedule{start_time, timeout}.drained_by)) return {};
+  if (executor_.wait(stopped_, stop_schedule{start_time, timeout}.drained_by)) return true;
   stop_draining();
-  if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return {};
+  if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return true;
   stop_system_actors();
-  if (executor_.wait(stopped_, deadline_after(start_time, timeout))) return {};
-  return give_up(timeout);
+  return executor_.wait(stopped_, deadline_after(start_time, timeout));
 }
 
 void kernel_state::stop_system_actors() {
@@ -278,7 +291,7 @@ void kernel_state::stop_draining() {
   }));
 }
 
-result<void> kernel_state::give_up(duration timeout) {
+void kernel_state::give_up(duration timeout) {
   bool finished_meanwhile = false;
   std::vector<boost::intrusive_ptr<cell>> busy;
   directory_.with([&](directory& locked) {
@@ -287,7 +300,7 @@ result<void> kernel_state::give_up(duration timeout) {
       busy.push_back(target);
     }
   });
-  if (finished_meanwhile) return {};
+  if (finished_meanwhile) return;
   std::sort(busy.begin(), busy.end(), [](const auto& a, const auto& b) { return a->path() < b->path(); });
   std::string names;
   constexpr std::size_t names_max = 10;
@@ -299,14 +312,12 @@ result<void> kernel_state::give_up(duration timeout) {
       errc::timed_out,
       fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
                   busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names)};
+  directory_.with([&](directory& locked) { locked.stop_failure = std::move(timeout_error); });
   write(event{severity::error, "actors_given_up"}.with("system", options_.name).with("actors", names));
   for (const auto& target : busy) {
     target->life().give_up();
   }
   finish();
-  // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.
-  (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
-  return fail(std::move(timeout_error));
 }
 
 void kernel_state::finish() {

@@ -27,6 +27,10 @@
 #include "muster/actor/timer_queue.hpp"
 #include "muster/base/event.hpp"
 
+namespace muster {
+class actor_system;
+}
+
 namespace muster::actor_kernel {
 
 /// The state that all actors of an actor system share: the directory of actors by path, timers, dead letters and the
@@ -43,6 +47,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     duration dead_letter_window{std::chrono::seconds{10}};
     duration shutdown_timeout{std::chrono::seconds{10}};
     trace_hooks hooks;
+    actor_system* owner{nullptr};
   };
   kernel_state(options settings, actor_executor& runs_on);
   kernel_state(const kernel_state&) = delete;
@@ -50,6 +55,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   ~kernel_state() = default;
 
   [[nodiscard]] const std::string& name() const noexcept { return options_.name; }
+  /// The result is valid only until the system has stopped.
+  [[nodiscard]] actor_system& owner() const noexcept { return *options_.owner; }
   [[nodiscard]] std::size_t batch_max() const noexcept { return options_.batch_max; }
   [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
   [[nodiscard]] dead_letters& dead_letter_sink() noexcept { return dead_letters_; }
@@ -105,6 +112,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   /// The default timeout is `options::shutdown_timeout`. It bounds only the wait of `settle`.
   void begin_shutdown(std::optional<duration> timeout = {});
+  /// Sets a function that the first `begin_shutdown` calls. Set it before any other thread uses the system.
+  void on_shutdown(std::function<void()> callback) { on_shutdown_ = std::move(callback); }
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
   /// Begins the shutdown if necessary and waits for it. It follows the `stop_schedule`. After 95% of `timeout`,
   /// the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes the node
@@ -135,6 +144,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};
     std::optional<stop_schedule> stop_times;  // set when the shutdown begins
+    std::optional<error> stop_failure;        // set if the shutdown has timed out
     std::uint64_t awaited_actor{0};           // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
 
@@ -163,7 +173,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void stop_draining();
   /// Begins to stop the system actors, even if user actors are still busy or their messages are on their way.
   void stop_system_actors();
-  [[nodiscard]] result<void> give_up(duration timeout);
+  [[nodiscard]] bool wait_until_stopped(duration timeout);
+  void give_up(duration timeout);
   void finish();
 
   const options options_;
@@ -172,6 +183,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   dead_letters dead_letters_;
   const std::shared_ptr<timer_queue> timers_;
   ask_table asks_{*this};
+  std::function<void()> on_shutdown_;
   std::atomic<bool> stopped_{false};
   actor_kernel::instruments instruments_;
   std::atomic<std::uint64_t> last_number_{0};

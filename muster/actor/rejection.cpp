@@ -4,14 +4,24 @@
 
 namespace muster::actor_kernel {
 
-error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name) {
+std::string_view declared_part(std::string_view type_name) noexcept {
+  if (type_name.ends_with("#c") || type_name.ends_with("#r")) type_name.remove_suffix(2);
+  return type_name;
+}
+
+error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name, std::string_view cause) {
   switch (reason) {
     case dead_letter_reason::stopped: return to_result(tell_outcome::stopped, to).error();
-    case dead_letter_reason::mailbox_full: return to_result(tell_outcome::full, to).error();
-    case dead_letter_reason::unsendable: return to_result(tell_outcome::too_large, to).error();
+    case dead_letter_reason::mailbox_full: return full_mailbox_error(to);
+    case dead_letter_reason::unsendable:
+      if (cause.empty()) return to_result(tell_outcome::too_large, to).error();
+      return {errc::limit_exceeded,
+              fmt::format("{} cannot take a request '{}': {}", to.address(), declared_part(type_name), cause)};
     case dead_letter_reason::overloaded: return to_result(tell_outcome::overloaded, to).error();
     case dead_letter_reason::unhandled:
-      return {errc::incompatible, fmt::format("{} cannot read a request '{}'", to.address(), type_name)};
+      if (cause.empty()) cause = "the actor does not accept this type, or its node has another definition of it";
+      return {errc::incompatible,
+              fmt::format("{} cannot read a request '{}': {}", to.address(), declared_part(type_name), cause)};
     case dead_letter_reason::expired:
       return {errc::timed_out, fmt::format("the request has expired before {} could handle it", to.address())};
     case dead_letter_reason::unreachable:

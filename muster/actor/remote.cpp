@@ -12,13 +12,7 @@ remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_a
 
 namespace {
 
-struct current_decoding {
-  std::string_view path;
-  const actor_address* address{nullptr};
-  endpoint* receiver{nullptr};
-  instant arrival{instant_never};
-};
-thread_local current_decoding decoding;
+thread_local const decoding_scope* decoding = nullptr;
 
 bool is_path_of_key(std::string_view path) noexcept {
   return path.starts_with("/system/singleton/") || path.starts_with("/system/entities/");
@@ -35,17 +29,20 @@ tell_outcome outcome_of(errc code) noexcept {
 }  // namespace
 
 decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver,
-                               instant arrival) noexcept {
-  decoding = {path, address, receiver, arrival};
-}
+                               instant arrival) noexcept
+    : outer_{std::exchange(decoding, this)}, path_{path}, address_{address}, receiver_{receiver}, arrival_{arrival} {}
 
-decoding_scope::~decoding_scope() { decoding = {}; }
+decoding_scope::~decoding_scope() { decoding = outer_; }
 
 endpoint* decoding_scope::receiver_at(const actor_address& address) noexcept {
-  return &address == decoding.address ? decoding.receiver : nullptr;
+  return decoding != nullptr && &address == decoding->address_ ? decoding->receiver_ : nullptr;
 }
 
-instant decoding_scope::arrival() noexcept { return decoding.arrival; }
+instant decoding_scope::arrival() noexcept { return decoding != nullptr ? decoding->arrival_ : instant_never; }
+
+void decoding_scope::set_failure(std::string_view cause) {
+  if (decoding != nullptr) decoding->failure_ = cause;
+}
 
 std::string ask_path(std::uint64_t number) { return numbered_path("/system/ask", "/", number); }
 
@@ -60,7 +57,10 @@ bool remote_target::has_room() const {
 
 void remote_target::handle_ref_received() {
   if (!path().starts_with(ask_path_prefix)) return;
-  if (is_path_of_key(decoding.path)) asked_path_ = decoding.path;
+  if (decoding != nullptr && is_path_of_key(decoding->path_)) {
+    asked_path_ = decoding->path_;
+    decoding->reply_to_ = this;
+  }
   if (owes_answer_.exchange(true, std::memory_order_relaxed)) return;
   // Singletons and entities still get requests while their node settles, and a steady stream would never let it rest.
   delays_stop_ = asked_path_.empty() || !kernel_->is_settling();
@@ -105,6 +105,7 @@ void report_unanswered(const kernel_state& kernel, const actor_address& asker, s
       constexpr std::size_t message_bytes_max = 4096;
       if (!asked_path_.empty() || reason_) out.string(asked_path_);
       if (reason_) out.u8(static_cast<std::uint8_t>(*reason_));
+      if (reason_ == unanswered_reason::beyond_limit) out.string(cause_.message);
       if (reason_ != unanswered_reason::refused) return;
       out.u8(static_cast<std::uint8_t>(cause_.code));
       out.string(std::string_view{cause_.message}.substr(0, message_bytes_max));
@@ -133,11 +134,13 @@ tell_outcome remote_target::send(const outbound_message& message, const message_
 
 tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_mode, tell_outcome outcome) {
   if (refusal_mode == on_refusal::report) return outcome;  // the sender may still answer in another way
-  kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
+  const std::string cause = cause_of(outcome, *this);
+  kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome), cause);
   if (outcome != tell_outcome::unreachable && owes_answer_.load(std::memory_order_relaxed)) {
     report_unanswered(
         *kernel_, address_, asked_path_,
-        outcome == tell_outcome::unsendable ? unanswered_reason::unsendable : unanswered_reason::beyond_limit);
+        outcome == tell_outcome::unsendable ? unanswered_reason::unsendable : unanswered_reason::beyond_limit,
+        {errc::limit_exceeded, fmt::format("the answer cannot be sent: {}", cause)});
     discharge();
   }
   return outcome;

@@ -100,10 +100,10 @@ inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 /// After `refused` come the handler's `errc` as one byte, its message, and the byte 1 if no handler has seen the
-/// request. Release 0.2.0 ignores all of these, and 0.3.0 the last.
+/// request. Release 0.2.0 ignores all of these, and 0.3.0 the last. Since 0.8.0, a message follows `beyond_limit`.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
-/// Tells the ask of another node that one `reply_to` brings no answer. `cause` goes with `refused`.
+/// Tells the ask of another node that one `reply_to` brings no answer. `cause` is not sent with `unsendable`.
 void report_unanswered(const kernel_state& kernel, const actor_address& asker, std::string_view asked_path,
                        std::optional<unanswered_reason> reason, const error& cause = {});
 

@@ -101,7 +101,9 @@ TEST_F(remote, failed_send_makes_a_dead_letter_or_returns_an_error) {
   remote_peer().tell(farewell{});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unsendable), 1U);
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().message,
-            "the message for there/user/peer#9 is too large to send; shorten it or raise cluster.frame-bytes-max");
+            "the message for there/user/peer#9 is too large to send; shorten it or raise cluster.frame-bytes-max of "
+            "the node '" +
+                env_.system.node().name + "'");
   route_->tell_error = errc::unavailable;
   remote_peer().tell(farewell{});
   EXPECT_EQ(remote_peer().try_tell(farewell{}).error().code, errc::unavailable);

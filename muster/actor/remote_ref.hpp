@@ -28,7 +28,7 @@ template <typename M, typename Codec>
 class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:
   explicit outbound(const M& message, const request_record* record = nullptr) noexcept
-      : message_{message}, record_{record} {}
+      : message_(message), record_{record} {}
   [[nodiscard]] std::string_view name() const override { return Codec::name(message_); }
   void write(byte_writer& out) const override { Codec::write(message_, out); }
   [[nodiscard]] bool is_barrier() const override { return is_barrier_message<M>; }

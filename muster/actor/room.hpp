@@ -25,7 +25,7 @@ void when_room(cell& sender, std::function<bool()> has_room, duration timeout, s
 
 /// Blocks the calling thread until `target.has_room()`, or fails with `timed_out`. An actor uses `when_room`.
 template <bounded_target Target>
-[[nodiscard]] result<void> wait_for_room(const actor_system& system, const Target& target, duration timeout) {
+[[nodiscard]] result<void> wait_for_room(const actor_system& system, const Target& target, any_duration timeout) {
   return actor_kernel::wait_for_room(
       *system.kernel(), [&] { return target.has_room(); }, timeout);
 }
@@ -33,7 +33,7 @@ template <bounded_target Target>
 /// Calls `done` in a later turn of this actor, when `target.has_room()` or with `timed_out`. Like a timer, the wait
 /// ends when the actor stops or restarts.
 template <typename M, bounded_target Target>
-void when_room(actor_context<M>& self, Target target, duration timeout, std::function<void(result<void>)> done) {
+void when_room(actor_context<M>& self, Target target, any_duration timeout, std::function<void(result<void>)> done) {
   actor_kernel::when_room(
       *self.here().parent, [target = std::move(target)] { return target.has_room(); }, timeout, std::move(done));
 }

@@ -10,11 +10,13 @@ namespace muster::actor_kernel {
 /// it gets only half of the time.
 struct stop_schedule {
   stop_schedule(instant start, duration timeout) noexcept
-      : stall_time{timeout / 10},
+      : total{timeout},
+        stall_time{timeout / 10},
         patient_until{deadline_after(start, 5 * stall_time)},
         settled_by{deadline_after(start, 8 * stall_time)},
         drained_by{deadline_after(start, 9 * stall_time)} {}
 
+  duration total;
   duration stall_time;
   instant patient_until;  ///< the end of the wait for work that has stalled
   instant settled_by;     ///< the actors are asked to stop, even if some still work

@@ -51,13 +51,13 @@ class manual_executor final : public actor_executor {
     next->run();
     return true;
   }
-  /// Runs turns until none is left, without advancing the time, and returns their number. Aborts if the actors never
-  /// become idle.
+  /// Runs turns until none is left, without advancing the time, and returns their number. Throws `refused` if the
+  /// actors never become idle.
   std::size_t run() {
     constexpr std::size_t turns_max = 10'000'000;
     std::size_t turns = 0;
     while (step()) {
-      MUSTER_INVARIANT(++turns < turns_max, "the actors of a test must become idle");
+      if (++turns == turns_max) throw refused{{errc::timed_out, "the actors of this test never become idle"}};
     }
     return turns;
   }
@@ -124,11 +124,11 @@ class test_system {
 
   std::size_t run() { return executor->run(); }
   /// Advances the time, and runs all turns and timers that fall into that period.
-  void advance(duration period) {
-    (void)executor->run_until([] { return false; }, executor->now() + period);
+  void advance(any_duration period) {
+    (void)executor->run_until([] { return false; }, actor_kernel::deadline_after(executor->now(), period));
   }
-  bool run_until(const std::function<bool()>& done, duration timeout) {
-    return executor->run_until(done, executor->now() + timeout);
+  bool run_until(const std::function<bool()>& done, any_duration timeout) {
+    return executor->run_until(done, actor_kernel::deadline_after(executor->now(), timeout));
   }
 
   recording_log log;

@@ -26,7 +26,8 @@ class typed_cell;
 template <typename M>
 class message_envelope final : public envelope {
  public:
-  explicit message_envelope(M&& message) : message_{std::move(message)} {}
+  // Braces would select an initializer_list constructor, which wraps a JSON value in an array.
+  explicit message_envelope(M&& message) : message_(std::move(message)) {}
 
   void deliver(cell& to) override;
   [[nodiscard]] const message_type* type() const noexcept override { return &held_type(message_); }
@@ -35,16 +36,16 @@ class message_envelope final : public envelope {
   M message_;
 };
 
-/// Delivers a copy of its message at each tick of a periodic timer.
-template <typename M>
+/// Delivers a copy of its message at each tick of a periodic timer. A is M or one of its alternatives.
+template <typename M, typename A>
 class repeated_envelope final : public envelope {
  public:
-  explicit repeated_envelope(M message) : message_{std::move(message)} {}
+  explicit repeated_envelope(A message) : message_(std::move(message)) {}
   void deliver(cell& to) override;
   [[nodiscard]] const message_type* type() const noexcept override { return &held_type(message_); }
 
  private:
-  const M message_;
+  const A message_;
 };
 
 /// Delivers the newest message of a `conflated_ref<A>` to an actor with message type M. That ref keeps the message in a
@@ -141,14 +142,26 @@ void message_envelope<M>::deliver(cell& to) {
   static_cast<typed_cell<M>&>(to).receive(std::move(message_));
 }
 
-template <typename M>
-void repeated_envelope<M>::deliver(cell& to) {
-  static_cast<typed_cell<M>&>(to).receive(M{message_});
+template <typename M, typename A>
+void repeated_envelope<M, A>::deliver(cell& to) {
+  static_cast<typed_cell<M>&>(to).receive(widen<M>(A(message_)));
 }
 
 template <typename M, typename A>
 void slot_envelope<M, A>::deliver(cell& to) {
   if (const auto newest = token_.take()) static_cast<typed_cell<M>&>(to).receive(widen<M>(std::move(*newest)));
+}
+
+/// Throws `refused` if the system has stopped.
+[[nodiscard]] actor_system& system_of(const cell& actor);
+
+template <typename M, typename A>
+timer_id start_periodic_timer(cell& owner, duration period, A message) {
+  if (period <= duration{0}) {
+    throw refused{{errc::invalid_argument, "the period of a repeating timer must be above zero"}};
+  }
+  return owner.instance().set_timer(/*delay=*/period, period,
+                                    make_envelope<repeated_envelope<M, A>>(std::move(message)));
 }
 
 /// Checks the options, and chooses a new actor's path and incarnation (a number that is unique in the actor system).
@@ -289,6 +302,11 @@ const std::string& actor_context<M>::path() const noexcept {
 }
 
 template <typename M>
+actor_system& actor_context<M>::system() const {
+  return actor_kernel::system_of(cell_);
+}
+
+template <typename M>
 instant actor_context<M>::now() const {
   return cell_.now();
 }
@@ -347,16 +365,20 @@ void actor_context<M>::unwatch(const any_ref& target) {
 }
 
 template <typename M>
-timer_id actor_context<M>::after(duration delay, M message) {
+timer_id actor_context<M>::after(any_duration delay, M message) {
   return cell_.instance().set_timer(delay, /*period=*/duration{0},
                                     actor_kernel::make_envelope<actor_kernel::message_envelope<M>>(std::move(message)));
 }
 
 template <typename M>
-timer_id actor_context<M>::every(duration period, M message) requires std::copy_constructible<M> {
-  MUSTER_INVARIANT(period > duration{0}, "the period of a repeating timer must be above zero");
-  return cell_.instance().set_timer(
-      /*delay=*/period, period, actor_kernel::make_envelope<actor_kernel::repeated_envelope<M>>(std::move(message)));
+timer_id actor_context<M>::every(any_duration period, M message) requires std::copy_constructible<M> {
+  return actor_kernel::start_periodic_timer<M>(cell_, period, std::move(message));
+}
+
+template <typename M>
+template <actor_kernel::copyable_alternative_of<M> A>
+timer_id actor_context<M>::every(any_duration period, A message) {
+  return actor_kernel::start_periodic_timer<M>(cell_, period, std::move(message));
 }
 
 template <typename M>
@@ -366,7 +388,7 @@ bool actor_context<M>::cancel(timer_id id) {
 
 template <typename M>
 template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
-void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout,
+void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_request, any_duration timeout,
                            OnReply&& on_reply) {
   actor_kernel::ask<Reply>(
       cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "muster/actor/endpoint.hpp"
@@ -25,7 +26,8 @@ class undecoded_message : public envelope {
   /// Makes the message a dead letter of that node too.
   virtual void report_undelivered() const {}
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
-  virtual void decode_for(endpoint& receiver) noexcept = 0;
+  /// Returns why the content could not be read, or an empty string.
+  virtual std::string decode_for(endpoint& receiver) noexcept = 0;
   /// The bytes have gone on to another node.
   virtual void handle_passed_on() noexcept = 0;
 };
@@ -45,6 +47,22 @@ class decoding_scope {
   [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
   /// When the message has reached this node, or `instant_never` if that is unknown.
   [[nodiscard]] static instant arrival() noexcept;
+  /// Records in the current scope, if there is one, why the content cannot be read.
+  static void set_failure(std::string_view cause);
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
+
+ private:
+  friend class remote_target;
+
+  const decoding_scope* const outer_;
+  const std::string_view path_;
+  const actor_address* const address_;
+  endpoint* const receiver_;
+  const instant arrival_;
+  mutable std::string failure_;
+  /// If a later member cannot be read, the asker must get the cause before it hears that its `reply_to` was dropped. So
+  /// the scope keeps that ref alive.
+  mutable endpoint_ptr reply_to_;
 };
 
 }  // namespace muster::actor_kernel

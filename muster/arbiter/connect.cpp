@@ -107,7 +107,7 @@ class threaded_port final : public port {
 
 }  // namespace
 
-result<std::unique_ptr<port>> connect(const options& settings, duration lease) {
+result<std::unique_ptr<port>> connect(const options& settings, any_duration lease) {
   const auto complete = complete_options(settings, this_pod());
   if (!complete) return fail(complete.error());
   std::vector<std::unique_ptr<http_client>> clients;
@@ -116,7 +116,9 @@ result<std::unique_ptr<port>> connect(const options& settings, duration lease) {
     if (!client) return fail(std::move(client).error());
     clients.push_back(*std::move(client));
   }
-  return std::make_unique<threaded_port>(*complete, lease, std::move(clients));
+  constexpr duration lease_max = std::chrono::years{10};  // a longer one would overflow the clock
+  return std::make_unique<threaded_port>(*complete, std::clamp<duration>(lease, duration::zero(), lease_max),
+                                         std::move(clients));
 }
 
 std::vector<std::string> endpoints_of(const options& settings) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/base/any_duration.hpp"
 #include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
 #include "muster/config/arbiter_options.hpp"
@@ -22,7 +23,8 @@ namespace muster::arbiter {
 /// decides, which is always less than that.
 ///
 /// The port's destructor waits only for a running callback, so a callback must not destroy the port.
-[[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings, duration lease = std::chrono::seconds{10});
+[[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings,
+                                                    any_duration lease = std::chrono::seconds{10});
 
 /// The URLs that `connect` would call, which may come from the environment. Empty if it would fail.
 [[nodiscard]] std::vector<std::string> endpoints_of(const options& settings);

@@ -1,5 +1,7 @@
 #include "muster/base/error.hpp"
 
+#include <ostream>
+
 namespace muster {
 
 std::string_view to_string(errc code) noexcept {
@@ -24,4 +26,10 @@ std::string_view to_string(errc code) noexcept {
   return "unknown";
 }
 
+std::ostream& operator<<(std::ostream& out, printing::streamed<error> failure) { return out << failure.value.message; }
+
 }  // namespace muster
+
+std::ostream& operator<<(std::ostream& out, muster::printing::streamed<muster::errc> code) {
+  return out << to_string(code.value);
+}

@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "muster/base/streamed.hpp"
+
 namespace muster {
 
 /// Why an operation failed. Add a new code only if some caller must handle it differently from the existing ones.
@@ -40,6 +42,9 @@ struct error {
     return left.code == right.code && left.message == right.message;
   }
 
+  /// Prints the message.
+  friend std::ostream& operator<<(std::ostream& out, printing::streamed<error> failure);
+
   /// For `auto [code, message] = failure`.
   template <std::size_t Index>
   [[nodiscard]] auto& get() & noexcept {
@@ -60,6 +65,8 @@ struct error {
 [[nodiscard]] inline bool is_safe_to_repeat(const error& failure) noexcept { return failure.has_reached_no_handler; }
 
 }  // namespace muster
+
+std::ostream& operator<<(std::ostream& out, muster::printing::streamed<muster::errc> code);
 
 template <>
 struct std::tuple_size<muster::error> : std::integral_constant<std::size_t, 2> {};

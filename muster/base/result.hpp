@@ -4,6 +4,7 @@
 
 #include <tl/expected.hpp>
 
+#include "muster/base/enum_format.hpp"
 #include "muster/base/error.hpp"
 #include "muster/base/format.hpp"
 

@@ -20,7 +20,7 @@ class strong {
   using value_type = T;
 
   constexpr strong() noexcept(std::is_nothrow_default_constructible_v<T>) = default;
-  constexpr explicit strong(T value) noexcept(std::is_nothrow_move_constructible_v<T>) : value_{std::move(value)} {}
+  constexpr explicit strong(T value) noexcept(std::is_nothrow_move_constructible_v<T>) : value_(std::move(value)) {}
 
   [[nodiscard]] constexpr const T& value() const noexcept { return value_; }
 

@@ -35,14 +35,14 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
 
 }  // namespace
 
-result<void> registration::status(duration patience) const {
+result<void> registration::status(any_duration patience) const {
   if (!renewer_) return fail(errc::not_found, "this handle has no registration");
   return renewer_->status(patience);
 }
 
 std::shared_ptr<const service_view> service_watch::lookup() const { return await_answer(duration{0}); }
 
-std::shared_ptr<const service_view> service_watch::await_answer(duration patience) const {
+std::shared_ptr<const service_view> service_watch::await_answer(any_duration patience) const {
   return follower_ ? follower_->view(patience) : std::make_shared<service_view>();
 }
 
@@ -52,9 +52,9 @@ agent::agent(const agent_options& options) {
   link_ = std::make_shared<agent_link>(*std::move(link));
 }
 
-registration agent::offer(service_instance instance, duration ttl) const {
+registration agent::offer(service_instance instance, any_duration ttl) const {
   if (instance.port == 0) throw refused{{errc::invalid_argument, "an offer needs a port"}};
-  if (ttl < std::chrono::seconds{1} || ttl > std::chrono::hours{24}) {
+  if (const duration length = ttl; length < std::chrono::seconds{1} || length > std::chrono::hours{24}) {
     throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
   }
   // A server without agents needs ids that differ between machines.

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/base/any_duration.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/named_ports.hpp"
@@ -36,7 +37,7 @@ class [[nodiscard]] registration {
 
   /// Succeeds if the agent's last answer has listed the instance, and otherwise says why not. It waits up to `patience`
   /// for a success.
-  [[nodiscard]] result<void> status(duration patience = {}) const;
+  [[nodiscard]] result<void> status(any_duration patience = {}) const;
 
  private:
   friend class agent;
@@ -61,7 +62,7 @@ class [[nodiscard]] service_watch {
   /// Reads from memory, and never blocks. The result is not null, and does not change.
   [[nodiscard]] std::shared_ptr<const service_view> lookup() const;
   /// Like `lookup`, but first waits up to `patience` for the agent's first answer.
-  [[nodiscard]] std::shared_ptr<const service_view> await_answer(duration patience) const;
+  [[nodiscard]] std::shared_ptr<const service_view> await_answer(any_duration patience) const;
 
  private:
   friend class agent;
@@ -87,7 +88,7 @@ class agent {
   /// lost it. Its default address is the agent's, and its default id is `NAME-HOST-PORT`, where HOST is the given
   /// address or this machine's name. If this process has offered that id already, `instance` replaces the earlier one,
   /// and both handles keep it. Throws `refused` for an invalid instance, or a `ttl` that is not from 1 s to 24 h.
-  registration offer(service_instance instance, duration ttl = std::chrono::seconds{10}) const;
+  registration offer(service_instance instance, any_duration ttl = std::chrono::seconds{10}) const;
 
   /// `on_change` runs on the watch's thread, each time `lookup` has a new result. If it is slow, it gets only the
   /// newest. Throws `refused` for an invalid name.

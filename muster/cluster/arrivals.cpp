@@ -8,6 +8,7 @@
 
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 #include "muster/cluster/peer_link.hpp"
 
 namespace muster::cluster {
@@ -95,23 +96,39 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     if (to_->link && !request) to_->link->report_discarded(heading(), content());
   }
 
-  void decode_for(actor_kernel::endpoint& receiver) noexcept override {
+  std::string decode_for(actor_kernel::endpoint& receiver) noexcept override {
     // A message for a path or a key does not name the actor that has got it.
-    const auto failure = receiver.incarnation() == to_->address.incarnation ? decode(receiver, to_->address)
-                                                                            : decode(receiver, address_of(receiver));
+    const actor_address& address =
+        receiver.incarnation() == to_->address.incarnation ? to_->address : address_of(receiver);
+    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at};
+    const auto failure = to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
     is_used_ = failure != delivery_failure::unhandled;  // that is found before the content is read
-    if (!failure) return;
-    if (to_->link) {
-      auto asks = to_->link->asks_of_peer(content(), request.get());
-      if (to_->link->report_late_failure(heading(), std::move(asks), *failure)) return;
-      return to_->owner->kernel_->dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type,
-                                                             reason_of(*failure));
+    if (!failure) return {};
+    if (failure == delivery_failure::undecodable && scope.failure().empty()) {
+      actor_kernel::decoding_scope::set_failure("its decoder has rejected the content");
     }
-    (void)to_->owner->state_->tell(node_input::undelivered{
-        to_->old_peer, {to_->address.path, heading().incarnation}, std::string{to_->type.name}, *failure});
+    report(receiver, *failure, scope.failure());
+    return scope.failure();
   }
 
  private:
+  void report(actor_kernel::endpoint& receiver, delivery_failure failure, const std::string& cause) const {
+    if (!to_->link) {
+      (void)to_->owner->state_->tell(node_input::undelivered{
+          to_->old_peer, {to_->address.path, heading().incarnation}, std::string{to_->type.name}, failure});
+      return;
+    }
+    actor_kernel::kernel_state& kernel = *to_->owner->kernel_;
+    const dead_letter_reason reason = reason_of(failure);
+    auto asks = to_->link->asks_of_peer(content(), request.get());
+    if (request && asks.empty()) {  // the peer has forwarded the request of another node
+      fail_request(kernel, *request, error_of(reason, receiver, to_->type.name, cause),
+                   actor_kernel::request_fate::not_delivered);
+    }
+    if (to_->link->report_late_failure(heading(), std::move(asks), failure, cause)) return;
+    kernel.dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type, reason, cause);
+  }
+
   [[nodiscard]] guests::quota* quota() const noexcept {
     return to_->link ? to_->link->settings().quota.get() : nullptr;
   }
@@ -126,12 +143,6 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     address.path = receiver.path();
     address.incarnation = receiver.incarnation();
     return address;
-  }
-
-  [[nodiscard]] std::optional<delivery_failure> decode(actor_kernel::endpoint& receiver,
-                                                       const actor_address& address) const noexcept {
-    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at};
-    return to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
   }
 
   const std::shared_ptr<const destination> to_;
@@ -173,6 +184,7 @@ std::optional<delivery_failure> arrivals::run_codec(const Decode& decode) const 
                        .with("node", kernel_->node().name)
                        .with("doing", "reading a message")
                        .with("cause", cause));
+    actor_kernel::decoding_scope::set_failure(cause);
     return delivery_failure::undecodable;
   };
   try {

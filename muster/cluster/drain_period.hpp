@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/actor/timer_key.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::cluster {
@@ -23,7 +24,9 @@ namespace muster::cluster {
 class drain_period {
  public:
   drain_period(duration quiet, duration timeout, instant now, instant last_message)
-      : quiet_{quiet}, timeout_at_{now + timeout}, quiet_at_{std::clamp(last_message + quiet, now, timeout_at_)} {}
+      : quiet_{quiet},
+        timeout_at_{actor_kernel::deadline_after(now, timeout)},
+        quiet_at_{last_message == instant::min() ? now : std::clamp(quiet_after(last_message), now, timeout_at_)} {}
 
   [[nodiscard]] bool has_requested_confirmations() const noexcept { return unconfirmed_.has_value(); }
   void await_confirmations(std::set<actor_node> peers) { unconfirmed_ = std::move(peers); }
@@ -37,13 +40,14 @@ class drain_period {
   void handle_request(instant now) { restart_silence(now); }
   void handle_received(instant now) {
     restart_silence(now);
-    has_late_message_ = now + quiet_ > timeout_at_;
+    has_late_message_ = quiet_after(now) > timeout_at_;
   }
 
   [[nodiscard]] bool is_over(instant now) const noexcept { return now >= deadline(); }
   [[nodiscard]] instant deadline() const noexcept { return awaits_confirmation() ? timeout_at_ : quiet_at_; }
-  /// Whether the timeout ends the period while peers may still send messages.
-  [[nodiscard]] bool is_cut_short() const noexcept { return awaits_confirmation() || has_late_message_; }
+  [[nodiscard]] bool awaits_confirmation() const noexcept { return unconfirmed_ && !unconfirmed_->empty(); }
+  /// Whether messages were still arriving shortly before the timeout.
+  [[nodiscard]] bool has_late_message() const noexcept { return has_late_message_; }
   /// The names of the peers whose confirmation is missing.
   [[nodiscard]] std::vector<std::string> awaited_names() const {
     std::vector<std::string> names;
@@ -53,8 +57,10 @@ class drain_period {
   }
 
  private:
-  [[nodiscard]] bool awaits_confirmation() const noexcept { return unconfirmed_ && !unconfirmed_->empty(); }
-  void restart_silence(instant now) { quiet_at_ = std::min(timeout_at_, now + quiet_); }
+  [[nodiscard]] instant quiet_after(instant message) const noexcept {
+    return actor_kernel::deadline_after(message, quiet_);
+  }
+  void restart_silence(instant now) { quiet_at_ = std::min(timeout_at_, quiet_after(now)); }
 
   duration quiet_;
   instant timeout_at_;

@@ -32,7 +32,9 @@ void exchange::handle(context&, node_input::link_message& input) {
                       reason_of(failure->reason),
                       std::move(failure->name),
                       std::move(failure->asks),
-                      failure->is_reported});
+                      failure->is_reported,
+                      /*request=*/nullptr,
+                      std::move(failure->cause)});
     }
   } else if (const auto failure = deliver(arrived)) {
     input.link->report_late_failure({to.path, to.incarnation, name},

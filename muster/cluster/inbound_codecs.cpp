@@ -16,10 +16,12 @@ error read_missing_answer(byte_reader& reader) {
             std::string{reader.string()}, /*has_reached_no_handler=*/!reader.at_end() && reader.u8() == 1};
   }
   if (reason == unanswered_reason::beyond_limit) {
+    if (!reader.at_end()) return {errc::limit_exceeded, std::string{reader.string()}};
     return {errc::limit_exceeded,
             "the answer is larger than cluster.frame-bytes-max, or the send queue of its node is full"};
   }
-  return {errc::unsupported, "the answer cannot be sent: its type needs a message_name and serialisable members"};
+  return {errc::unsupported,
+          "the answer cannot be sent: its type needs a message_name and serialisable members, or a muster::codec"};
 }
 
 }  // namespace

@@ -118,7 +118,7 @@ class batch_delivery {
           {errc::incompatible, fmt::format("the answer '{}' has other members on the node '{}'", item.to.name,
                                            link_->settings().peer.name)});
     }
-    return delivery_failure::unhandled;
+    return delivery_failure::undecodable;
   }
 
   void learn_shape(byte_view content) const {

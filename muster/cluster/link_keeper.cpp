@@ -40,6 +40,19 @@ lost_message to_lost_message(const peer_link& lossy, const links::message& item,
           decode_record(item.record, /*sender=*/nullptr, link.self, /*now=*/{}).request};
 }
 
+/// Adds the cause to a message that the receiver has refused as `links::unreadable`, before any codec ran.
+void explain_unreadable(lost_message& lost, const links::refusal& refused, std::size_t size_bytes) {
+  // A receiver refuses a whole batch if it is too large, and a single message if the shapes of its type differ.
+  if (refused.count == links::batch_messages_max && size_bytes > frame_bytes_least) {
+    lost.reason = dead_letter_reason::unsendable;
+    lost.cause =
+        fmt::format("its {} bytes exceed cluster.frame-bytes-max of the node '{}'", size_bytes, lost.to.node.name);
+  } else {
+    lost.cause = fmt::format("the type has other members on the node '{}'; give one version a new message_name",
+                             lost.to.node.name);
+  }
+}
+
 }  // namespace
 
 // --- members ---
@@ -209,7 +222,11 @@ void link_keeper::report_losses(peer_link& link) {
         if (refused == lost.refusals.end() || refused->first > position) continue;
         reason = reason_of(static_cast<delivery_failure>(refused->reason));
       }
-      owner_.on_lost(to_lost_message(link, entry->item, reason));
+      lost_message message = to_lost_message(link, entry->item, reason);
+      if (!lost.refusals.empty() && refused->reason == links::unreadable) {
+        explain_unreadable(message, *refused, entry->item.content.size());
+      }
+      owner_.on_lost(message);
     }
   }
 }

@@ -13,7 +13,8 @@ bytes encode(const late_failure& failure) {
   out.string(failure.name);
   out.size(failure.asks.size());
   for (const std::uint64_t number : failure.asks) out.size(number);
-  if (failure.is_reported) out.u8(1);
+  if (failure.is_reported || !failure.cause.empty()) out.u8(failure.is_reported ? 1 : 0);
+  if (!failure.cause.empty()) out.string(failure.cause);
   return std::move(out).take();
 }
 
@@ -23,6 +24,7 @@ std::optional<late_failure> decode_late_failure(byte_view input) {
   out.asks.resize(in.count());
   for (std::uint64_t& number : out.asks) number = in.size();
   out.is_reported = !in.at_end() && in.u8() == 1;
+  if (!in.at_end()) out.cause = in.string();
   if (in.failed() || out.name.size() > links::name_bytes_max) return std::nullopt;
   return out;
 }

@@ -42,6 +42,7 @@ struct late_failure {
   std::string name;
   std::vector<std::uint64_t> asks;  ///< see `actor_kernel::asks_named_in`
   bool is_reported{false};          ///< it is a dead letter of the receiving node, so only the asks need to know
+  std::string cause{};  ///< why the content could not be read; releases before 0.8.0 neither send nor read it
 
   friend bool operator==(const late_failure&, const late_failure&) = default;
 };

@@ -36,8 +36,12 @@ void report_lost(actor_system& system, const lost_message& message) {
   if (is_sent_by_node(message.name)) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system.kernel(), message.to}};
   if (!message.is_reported) {
-    system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max),
-                                  message.reason);
+    system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason,
+                                  message.cause);
+  }
+  if (message.reason == dead_letter_reason::unsendable && !message.cause.empty()) {
+    // If this was an answer, the asking node has dropped it unread, and does not know which ask it was for.
+    to->try_fail_ask({errc::limit_exceeded, fmt::format("the answer was rejected: {}", message.cause)});
   }
   if (!message.asks) {
     // An old host that cannot read a request cannot release its `reply_to` either.
@@ -50,7 +54,7 @@ void report_lost(actor_system& system, const lost_message& message) {
   const auto fate =
       message.reason == dead_letter_reason::may_have_arrived ? request_fate::unknown : request_fate::not_delivered;
   if (!message.request && message.asks->empty()) return;
-  const error cause = actor_kernel::error_of(message.reason, *to, message.name);
+  const error cause = actor_kernel::error_of(message.reason, *to, message.name, message.cause);
   if (message.request) return fail_request(*system.kernel(), *message.request, cause, fate);
   for (const std::uint64_t number : *message.asks) {
     if (const auto ask = system.kernel()->asks().find(number)) ask->handle_undelivered(message.to, cause, fate);

@@ -150,7 +150,8 @@ duration node::gossip_interval() const noexcept {
   return duration{state()->gossip_interval.load(std::memory_order_relaxed)};
 }
 
-result<void> node::set_gossip_interval(duration interval) const {
+result<void> node::set_gossip_interval(any_duration wanted) const {
+  const duration interval = wanted;
   const auto ms = [](duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); };
   const duration configured = state()->gossip_options.gossip_interval;
   if (configured != interval && configured != gossip::options{}.gossip_interval) {

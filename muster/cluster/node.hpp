@@ -11,6 +11,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/base/any_duration.hpp"
 #include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/members.hpp"
@@ -86,9 +87,9 @@ class node {
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
-  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `interval` is out of bounds. If
+  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `wanted` is out of bounds. If
   /// the node joined with an interval other than the default, that interval is fixed: any other fails with `conflict`.
-  [[nodiscard]] result<void> set_gossip_interval(duration interval) const;
+  [[nodiscard]] result<void> set_gossip_interval(any_duration wanted) const;
 
  private:
   friend class registrar;

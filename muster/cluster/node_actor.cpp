@@ -198,7 +198,12 @@ void node_actor::handle(context& self, node_input::about_guests& input) {
   }
 }
 
-void node_actor::handle(context&, node_input::finish_sending& input) {
+void node_actor::handle(context& self, node_input::finish_sending& input) {
+  const duration quiet = core_->settings().drain_quiet;
+  if (state_->is_shutting_down && quiet < system_.kernel()->stop_times().settled_by - self.now()) {
+    exchange_.links().tick();  // the core must first know of the messages that the actors have still received
+    if (core_->try_listen_for_late_senders(self.now())) return void(self.after(quiet, std::move(input)));
+  }
   exchange_.links().finish_sending(
       [gateway = state_->gateway, on_done = std::move(input.on_done)] { gateway->finish_sending(on_done); });
 }

@@ -162,6 +162,7 @@ void node_core::handle_actors(const frame_view& frame, instant now) {
   const known_node* const sender = sender_of(frame, now);
   if (sender == nullptr) return;
   if (drain_) drain_->handle_received(now);
+  if (late_senders_) late_senders_->handle_message();
   if (const auto handled = actors_.handle_payload(sender->node, frame.payload, now); !handled) {
     ++counters_.malformed;
     log_offence("malformed_actor_message", sender->node.name, handled.error().message);
@@ -229,6 +230,7 @@ void node_core::handle_drain(instant now, bool has_guests) {
 }
 
 void node_core::handle_leave(instant now) {
+  if (const auto late = std::exchange(late_senders_, {}); late && late->may_lose_messages()) warn_of_lost_messages();
   if (phase_ == phase::ended) return;
   set_phase(phase::leaving);
   participant_->handle_leave(now);
@@ -296,6 +298,8 @@ void node_core::handle_link_traffic(const link_traffic& traffic, instant now) {
   if (traffic.has_sent_tell) drain_->handle_sent(now);
   if (traffic.has_received_request) drain_->handle_request(now);
   if (traffic.has_received_tell || traffic.is_receiving) drain_->handle_received(now);
+  if (late_senders_ && traffic.has_received_tell) late_senders_->handle_message();
+  if (late_senders_ && traffic.is_receiving) late_senders_->handle_piece(now);
 }
 
 // --- reads ---

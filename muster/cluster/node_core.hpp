@@ -17,6 +17,7 @@
 #include "muster/cluster/early_frames.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/gathering.hpp"
+#include "muster/cluster/late_senders.hpp"
 #include "muster/cluster/options.hpp"
 #include "muster/cluster/peer_table.hpp"
 #include "muster/cluster/ready.hpp"
@@ -84,6 +85,11 @@ class node_core {
   /// peers can find no actor here (through a registration or a path router, or as guests), only this node's own
   /// messages have yet to arrive. Then the quiet time starts earlier, at the last actor message that the node has sent.
   void handle_drain(instant now, bool has_guests = false);
+  /// Call this when a shutdown has stopped the users' actors. If it returns true, wait for `options::drain_quiet`
+  /// before the leave; see `late_senders`.
+  [[nodiscard]] bool try_listen_for_late_senders(instant now) noexcept {
+    return late_senders_ && late_senders_->try_begin_listening(options_.drain_quiet, now);
+  }
   /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
@@ -186,6 +192,7 @@ class node_core {
   /// Once all registrations are withdrawn, asks the peers to confirm the withdrawal.
   void ask_peers_to_confirm_withdrawals(instant now);
   void report_drain_over();
+  void warn_of_lost_messages();
   void poll_membership(instant now);
   /// Makes a seed of an old release answer with a refusal.
   void probe_release(const std::string& seed);
@@ -236,8 +243,9 @@ class node_core {
   actor_node self_;
   cluster::phase phase_{cluster::phase::joining};
   std::string end_reason_;
-  std::string closed_reason_;          ///< why registrations are refused; empty while they are accepted
-  instant last_sent_{instant::min()};  ///< when the last message for a remote actor was sent
+  std::string closed_reason_;                 ///< why registrations are refused; empty while they are accepted
+  std::optional<late_senders> late_senders_;  ///< set if the drain has timed out while messages kept arriving
+  instant last_sent_{instant::min()};         ///< when the last message for a remote actor was sent
   std::optional<drain_period> drain_;
   bool is_drain_over_reported_{false};
   std::unique_ptr<membership::participant> participant_;

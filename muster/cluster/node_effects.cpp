@@ -65,7 +65,11 @@ void node_core::ask_peers_to_confirm_withdrawals(instant now) {
 void node_core::report_drain_over() {
   is_drain_over_reported_ = true;
   out_.is_drain_over = true;
-  if (!drain_->is_cut_short()) return;
+  if (drain_->awaits_confirmation()) return warn_of_lost_messages();
+  if (drain_->has_late_message()) late_senders_.emplace();
+}
+
+void node_core::warn_of_lost_messages() {
   out_.log.push_back(
       event{severity::warning, "drain_timed_out"}
           .with("node", self_.name)

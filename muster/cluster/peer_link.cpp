@@ -244,11 +244,12 @@ void peer_link::report_discarded(const links::heading& to, byte_view content) {
                                    /*is_reported=*/true}));
 }
 
-bool peer_link::report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks,
-                                    delivery_failure reason) {
+bool peer_link::report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason,
+                                    const std::string& cause) {
   state_.with([](shared_state& locked) { ++locked.traffic.undelivered; });
   return outcome::accepted == send_notice({to.path, to.incarnation, link_notice::undelivered},
-                                          link_notice::encode({reason, std::string{to.name}, std::move(asks)}));
+                                          link_notice::encode({reason, std::string{to.name}, std::move(asks),
+                                                               /*is_reported=*/false, cause}));
 }
 
 // --- the node's actor ---

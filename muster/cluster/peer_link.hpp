@@ -109,7 +109,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// stopped.
   void report_discarded(const links::heading& to, byte_view content);
   /// Tells the peer that a message could not be decoded in its receiver's turn. Returns false if it cannot.
-  bool report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason);
+  bool report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason,
+                           const std::string& cause = {});
 
   // --- the node's actor ---
 

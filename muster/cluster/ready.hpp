@@ -57,6 +57,7 @@ struct lost_message {
   std::optional<std::vector<std::uint64_t>> asks{};
   bool is_reported{false};  ///< it is a dead letter already
   actor_kernel::request_ptr request{};
+  std::string cause{};  ///< why the receiving node has rejected the content; may be empty
 };
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;

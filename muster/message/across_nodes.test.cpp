@@ -289,9 +289,16 @@ TEST(inbound_messages_of_a_process, are_registered_during_static_initialisation)
   EXPECT_EQ(find_inbound("across.unheard_of"), nullptr);
 }
 
-TEST(inbound_messages_of_a_process, abort_when_two_types_share_a_name) {
-  EXPECT_DEATH(add_inbound({message_name<forged>, actor_kernel::compiler_name<forged>(), &decode_and_deliver<forged>}),
-               "two message types have the name 'across.credit'.*credit.*forged");
+TEST(inbound_messages_of_a_process, report_two_types_that_share_a_name_and_decode_neither) {
+  // The table belongs to the process, so only a child may spoil it.
+  const auto add_rival = [] {
+    add_inbound({message_name<forged>, actor_kernel::compiler_name<forged>(), &decode_and_deliver<forged>});
+    fmt::print(stderr, "{}", check_message_names().error().message);
+    std::_Exit(find_inbound("across.credit") == nullptr ? 0 : 1);
+  };
+  EXPECT_TRUE(check_message_names());
+  EXPECT_EXIT(add_rival(), ::testing::ExitedWithCode(0),
+              "two message types have the name 'across.credit'.*credit.*forged");
 }
 
 }  // namespace

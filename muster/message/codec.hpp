@@ -17,9 +17,9 @@ namespace muster {
 ///       static money read(muster::message::reader& from) { return money{from.u64()}; }
 ///     };
 ///
-/// To reject invalid input, `read` calls `from.set_failed()` and returns any value. Bytes that `read` leaves unread are
-/// skipped, so a later version of your program can append fields. That version checks `from.at_end()` before it reads
-/// a new field, because older senders omit the field. For members that are already serialisable, use
+/// To reject invalid input, `read` calls `from.set_failed(why)` and returns any value. Bytes that `read` leaves unread
+/// are skipped, so a later version of your program can append fields. That version checks `from.at_end()` before it
+/// reads a new field, because older senders omit the field. For members that are already serialisable, use
 /// `message::write(into, member)` and `message::read<Member>(from)`.
 template <typename T>
 struct codec;

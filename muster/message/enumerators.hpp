@@ -31,13 +31,17 @@ class enumerators {
   static constexpr std::size_t count = 256;
   static constexpr std::int64_t first = std::is_signed_v<number> ? (sizeof(number) == 1 ? -128 : -16) : 0;
 
+  [[nodiscard]] static constexpr bool is_scanned(std::int64_t value) noexcept {
+    return value >= first && value < first + static_cast<std::int64_t>(count);
+  }
+
   /// True if `value` is an enumerator of E, or if E is a `bit_set`. An enum with a fixed underlying type also accepts
   /// all values outside the scanned range. If the scan finds no enumerator, such an enum accepts every value.
   [[nodiscard]] static constexpr bool contains(std::int64_t value) noexcept {
     if constexpr (bit_set<E>) {
       return true;
     } else {
-      if (value < first || value >= first + static_cast<std::int64_t>(count)) return has_fixed_type<E>;
+      if (!is_scanned(value)) return has_fixed_type<E>;
       return (has_fixed_type<E> && !scanned.has_any) || scanned.is_enumerator[static_cast<std::size_t>(value - first)];
     }
   }

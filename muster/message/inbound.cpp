@@ -1,23 +1,30 @@
 #include "muster/message/inbound.hpp"
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <utility>
 
 #include "muster/actor/guarded.hpp"
-#include "muster/base/invariant.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
 
 namespace muster::message {
 namespace {
 
-using table = actor_kernel::guarded<std::map<std::string_view, inbound_type>>;
+struct table_entry {
+  inbound_type type;
+  std::string rival{};  ///< the C++ name of another type with the same `message_name`, if there is one
+};
+using table = actor_kernel::guarded<std::map<std::string_view, table_entry>>;
 
 table& inbound_table() {
   // Created on first use, during static initialisation. Never destroyed, because actors may outlive static objects.
   static table& types = *new table;
   return types;
 }
+
+/// True once a node has passed `check_message_names`. A later conflict comes from a library that is loaded at run time.
+std::atomic<bool> were_names_checked{false};  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 bool is_in_unnamed_namespace(std::string_view cpp_name) {
   return cpp_name.find("{anonymous}") != cpp_name.npos || cpp_name.find("(anonymous") != cpp_name.npos;
@@ -26,8 +33,8 @@ bool is_in_unnamed_namespace(std::string_view cpp_name) {
 }  // namespace
 
 void add_inbound(const inbound_type& entry) {
-  const auto registered =
-      inbound_table().with([&](auto& types) { return types.emplace(entry.name, entry).first->second; });
+  const auto registered = inbound_table().with(
+      [&](auto& types) { return types.emplace(entry.name, table_entry{entry}).first->second.type; });
   // Compare the C++ names, because a program and a shared library may register the same type with different function
   // pointers. For a type in an unnamed namespace, compare the function pointers too, because another source file may
   // have a different type with the same C++ name.
@@ -37,17 +44,31 @@ void add_inbound(const inbound_type& entry) {
   const bool has_two_shapes = registered.shape != entry.shape && registered.shape != nullptr && entry.shape != nullptr;
   if (has_two_shapes && registered.shape() != entry.shape()) actor_kernel::keep_types_apart(entry.name);
   if (is_same) return;
-  const auto explanation =
-      fmt::format("two message types have the name '{}': {} and {}; give one of them another message_name", entry.name,
-                  registered.cpp_name, entry.cpp_name);
-  MUSTER_INVARIANT(is_same, explanation);
+  inbound_table().with([&](auto& types) { types.at(entry.name).rival = entry.cpp_name; });
+  if (!were_names_checked) return;
+  standard_error_log().write(event{severity::error, "message_type_differs"}
+                                 .with("type", entry.name)
+                                 .with("message", check_message_names().error().message));
+}
+
+result<void> check_message_names() {
+  return inbound_table().with([](const auto& types) -> result<void> {
+    for (const auto& [name, entry] : types) {
+      if (entry.rival.empty()) continue;
+      return fail(errc::conflict,
+                  "two message types have the name '{}': {} and {}; give one of them another message_name", name,
+                  entry.type.cpp_name, entry.rival);
+    }
+    were_names_checked = true;
+    return {};
+  });
 }
 
 const inbound_type* find_inbound(std::string_view name) {
   return inbound_table().with([&](const auto& types) -> const inbound_type* {
     const auto found = types.find(name);
     // Entries are never removed, so the pointer stays valid.
-    return found == types.end() ? nullptr : &found->second;
+    return found == types.end() || !found->second.rival.empty() ? nullptr : &found->second.type;
   });
 }
 

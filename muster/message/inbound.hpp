@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "muster/actor/actor_system.hpp"
+#include "muster/actor/undecoded_message.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/cluster/delivery_failure.hpp"
 #include "muster/message/ice_streams.hpp"
@@ -30,9 +31,11 @@ struct inbound_type {
   std::string (*shape)(){nullptr};
 };
 
-/// Adds a type to the table, from any thread. Adding a type twice is harmless. Aborts if two different types have the
-/// same name, because one would be decoded as the other.
+/// Adds a type to the table, from any thread. Adding a type twice is harmless. If two different types have the
+/// same name, neither is decoded any more, because one could be taken for the other.
 void add_inbound(const inbound_type& entry);
+/// Fails with `conflict` if two different types have the same name. A node checks this before it joins.
+[[nodiscard]] result<void> check_message_names();
 /// Returns null if the table has no type with this name.
 [[nodiscard]] const inbound_type* find_inbound(std::string_view name);
 
@@ -55,7 +58,10 @@ template <sendable A>
   // destroyed unanswered, it tells the asker that no answer will come.
   std::optional<A> message = content_codec<A>::read(from);
   if (target->is_stopped()) return cluster::delivery_failure::stopped;
-  if (!message) return cluster::delivery_failure::undecodable;
+  if (!message) {
+    actor_kernel::decoding_scope::set_failure(from.failure());
+    return cluster::delivery_failure::undecodable;
+  }
   if (const auto outcome = target->try_tell(*std::move(message)); !outcome) {
     return outcome.error().code == errc::limit_exceeded ? cluster::delivery_failure::full
                                                         : cluster::delivery_failure::stopped;

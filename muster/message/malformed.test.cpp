@@ -122,7 +122,7 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
   // `deep` and its `root` already take two levels.
   EXPECT_TRUE(decode_message<deep>(encode_message(nested(nesting_max - 2))));
   // Beyond the limit the writer fails, and writes bytes that every reader rejects.
-  EXPECT_EQ(hex(encode_message(nested(nesting_max))), "00") << "the invalid version 0";
+  EXPECT_EQ(encode_message(nested(nesting_max)).front(), 0) << "the invalid version 0";
   EXPECT_FALSE(decode_message<deep>(encode_message(nested(nesting_max))));
 
   // Build the bytes by hand, because another program's writer may have no limit on nesting.

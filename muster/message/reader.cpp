@@ -1,19 +1,47 @@
 #include "muster/message/reader.hpp"
 
+#include <algorithm>
 #include <bit>
+#include <exception>
+#include <utility>
 
+#include "muster/base/format.hpp"
 #include "muster/message/writer.hpp"
 
 namespace muster::message {
 
-void reader::set_failed() noexcept {
-  failed_ = true;
-  rest_ = {};
+void reader::remember_position() {
+  if (failed_ || !failure_.empty()) return;
+  for (const position* at = position_; at != nullptr; at = at->outer_) {
+    failure_ += fmt::format("{} {}{}", at->part_, at->number_, at->outer_ != nullptr ? " of " : ": ");
+  }
 }
+
+void reader::set_failed(std::string_view cause) noexcept {
+  rest_ = {};
+  if (failed_) return;
+  if (position_ != nullptr) failure_.clear();  // a remembered exception has been caught
+  remember_position();
+  failure_ += cause.substr(0, cause_bytes_max);
+  failed_ = true;
+}
+
+void reader::set_failed_by_exception() noexcept {
+  try {
+    throw;
+  } catch (const std::exception& thrown) {
+    set_failed(fmt::format("decoding threw an exception: {}", thrown.what()));
+  } catch (...) {
+    set_failed("decoding threw an exception that is not a std::exception");
+  }
+}
+
+reader::position::position(reader& from, const char* part) noexcept
+    : from_{from}, outer_{std::exchange(from.position_, this)}, part_{part} {}
 
 byte_view reader::raw(std::size_t byte_count) noexcept {
   if (byte_count > rest_.size()) {
-    set_failed();
+    set_failed("the content ends in the middle of a value");
     return {};
   }
   const byte_view content = rest_.first(byte_count);
@@ -34,7 +62,7 @@ Number reader::little_endian() noexcept {
 
 bool reader::boolean() noexcept {
   const std::uint8_t value = u8();
-  if (value > 1) set_failed();
+  if (value > 1) set_failed(fmt::format("a bool has the value {}", value));
   return value == 1;
 }
 
@@ -52,7 +80,7 @@ std::size_t reader::size() noexcept {
   const std::uint32_t value = u32();
   // Accept only the shortest form, as Ice writes it, so that equal messages have equal bytes.
   if (value < long_size || value > 0x7fffffffU) {
-    set_failed();
+    set_failed(fmt::format("the size {} is not encoded correctly", value));
     return 0;
   }
   return value;
@@ -60,15 +88,18 @@ std::size_t reader::size() noexcept {
 
 std::size_t reader::count(std::size_t item_bytes_min) noexcept {
   const std::size_t out = size();
-  if (out > rest_.size() / item_bytes_min) {
-    set_failed();
+  if (out > rest_.size() / std::max<std::size_t>(item_bytes_min, 1)) {
+    set_failed(fmt::format("a container has {} items, but only {} bytes follow", out, rest_.size()));
     return 0;
   }
   return out;
 }
 
 void reader::keep(std::size_t item_memory_bytes) noexcept {
-  if (item_memory_bytes > memory_left_) set_failed();
+  if (item_memory_bytes > memory_left_) {
+    set_failed(
+        fmt::format("the items need more than {} bytes of memory for each byte of the message", memory_factor_max));
+  }
   memory_left_ -= failed_ ? 0 : item_memory_bytes;
 }
 
@@ -81,7 +112,7 @@ reader::block::block(reader& from) noexcept : from_{from} {
   const byte_view content = from.raw(from.size());
   bytes_after_block_ = from.rest_;
   from.rest_ = content;
-  if (++from.depth_ > nesting_max) from.set_failed();
+  if (++from.depth_ > nesting_max) from.set_failed(nested_too_deeply);
 }
 
 reader::block::~block() {
@@ -90,14 +121,19 @@ reader::block::~block() {
 }
 
 bool read_content(reader& from, void* value, void (*read)(reader& from, void* value)) noexcept {
-  if (from.u8() != content_version) return false;
+  if (const std::uint8_t version = from.u8(); version != content_version) {
+    if (version != failed_content) from.set_failed(fmt::format("the content has the unknown version {}", version));
+    // Releases before 0.8.0 send no cause.
+    from.set_failed(fmt::format("its sender could not encode it: {}", from.at_end() ? "unknown cause" : from.string()));
+    return false;
+  }
   try {
     read(from, value);
   } catch (...) {
-    // A user's codec, a constructor or an allocation threw. Reject the message.
-    return false;
+    from.set_failed_by_exception();  // a user's codec, a constructor or an allocation threw
   }
-  return !from.failed() && from.at_end();
+  if (!from.at_end()) from.set_failed(fmt::format("{} bytes follow the end of the value", from.rest().size()));
+  return !from.failed();
 }
 
 }  // namespace muster::message

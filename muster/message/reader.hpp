@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "muster/base/bytes.hpp"
@@ -44,7 +45,7 @@ class reader {
   /// Reads a length or count that `writer::size` wrote.
   [[nodiscard]] std::size_t size() noexcept;
   /// Reads a count of items. Fails if the remaining input is too short for that many items of `item_bytes_min` bytes
-  /// each. `item_bytes_min` must be above 0.
+  /// each. A size of 0 counts as 1.
   [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept;
   /// Charges the memory budget for an item that the caller is about to store. Fails if the budget is exceeded.
   void keep(std::size_t item_memory_bytes) noexcept;
@@ -66,11 +67,41 @@ class reader {
     byte_view bytes_after_block_;
   };
 
+  /// While this object lives, the reader is inside a composite value. A failure then reports in which part it happened.
+  class position {
+   public:
+    /// `part` is a string literal, such as "member".
+    position(reader& from, const char* part) noexcept;
+    position(const position&) = delete;
+    position& operator=(const position&) = delete;
+    ~position() { from_.position_ = outer_; }
+
+    /// Call this before reading each part.
+    void advance() noexcept { ++number_; }
+    /// The number of the current part, from 1.
+    [[nodiscard]] std::size_t number() const noexcept { return number_; }
+
+   private:
+    friend class reader;
+
+    reader& from_;
+    const position* const outer_;
+    const char* const part_;
+    std::size_t number_{0};
+  };
+
   /// True at the end of the input or of the current block. Use it to detect fields that an older sender did not write.
   [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
   /// The unread bytes of the input or of the current block.
   [[nodiscard]] byte_view rest() const noexcept { return rest_; }
-  void set_failed() noexcept;
+  /// Rejects the message. Its sender gets the cause of the first failure.
+  void set_failed(std::string_view cause = "the value is invalid") noexcept;
+  /// Keeps the position at which an exception was thrown. The reader does not fail yet: an outer codec may catch it.
+  void remember_position();
+  /// Rejects the message because of the exception that is being handled.
+  void set_failed_by_exception() noexcept;
+  /// The position and the cause of the failure, such as "member 2: a bool has the value 7".
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const actor_system* system() const noexcept { return system_; }
   [[nodiscard]] const ice_streams* streams() const noexcept { return streams_; }
@@ -83,8 +114,10 @@ class reader {
   std::size_t memory_left_;
   const actor_system* const system_;
   const ice_streams* const streams_;
-  std::size_t depth_{0};  ///< the number of nested `block`s that are being read
+  std::size_t depth_{0};               ///< the number of nested `block`s that are being read
+  const position* position_{nullptr};  ///< the innermost one
   bool failed_{false};
+  std::string failure_;
 };
 
 /// Reads a whole message: first a byte with the format version, then `value`, by calling `read`. Returns false if the

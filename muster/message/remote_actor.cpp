@@ -50,13 +50,13 @@ actor_address read_address(reader& from) {
   out.node.incarnation = node_incarnation{from.u64()};
   if (!from.failed() && (out.path.front() != '/' || out.path.size() > path_bytes_max ||
                          !cluster::check_node_name("a node", out.node.name, node_name_bytes_max))) {
-    from.set_failed();
+    from.set_failed("an actor ref has an invalid address");
   }
   return from.failed() ? actor_address{} : out;
 }
 
 const actor_system* system_of(reader& from) noexcept {
-  if (from.system() == nullptr) from.set_failed();
+  if (from.system() == nullptr) from.set_failed("an actor ref cannot be read without an actor system");
   return from.system();
 }
 
@@ -69,7 +69,7 @@ any_ref read_any_ref(reader& from) {
     return actor_kernel::refs::any(actor_kernel::endpoint_ptr{new untyped_actor{system->kernel(), address}});
   }
   const auto resolved = system->resolve(address);
-  if (!resolved) from.set_failed();
+  if (!resolved) from.set_failed(resolved.error().message);
   return resolved ? *resolved : any_ref{};
 }
 

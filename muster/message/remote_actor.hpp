@@ -78,7 +78,7 @@ actor_ref<M> read_ref(reader& from) {
   // The ref points to an actor on this node. If that actor does not accept M, reject the message that holds the ref.
   auto resolved = system->resolve<M>(address);
   if (resolved) return *std::move(resolved);
-  from.set_failed();
+  from.set_failed(resolved.error().message);
   return {};
 }
 

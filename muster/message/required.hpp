@@ -47,7 +47,9 @@ constexpr void check_members() {
   [&]<std::size_t... Indices>(std::index_sequence<Indices...>) {
     [[maybe_unused]] const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
       using type = member_type<Index, T>;
-      if constexpr (!is_serialisable<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, label<T, Index>, type>);
+      constexpr support level = support_in_place<type, T>();
+      if constexpr (level == support::none) (void)sizeof(member_that_cannot_be_sent<T, label<T, Index>, type>);
+      if constexpr (level == support::lossy) warn_of_lossy_type<type>();
     };
     (check(std::integral_constant<std::size_t, Indices>{}), ...);
   }
@@ -60,10 +62,20 @@ inline constexpr bool has_named_answer = named_message<Reply>;
 template <typename... Alternatives>
 inline constexpr bool has_named_answer<std::variant<Alternatives...>> = (has_named_answer<Alternatives> || ...);
 
+template <typename Reply>
+concept named_and_lossy = named_message<Reply> && requires {
+  sizeof(Reply);
+} &&(support_of<Reply>() == support::lossy);
+template <typename Reply>
+inline constexpr bool is_lossy_answer = named_and_lossy<Reply>;
+template <typename... Alternatives>
+inline constexpr bool is_lossy_answer<std::variant<Alternatives...>> = (is_lossy_answer<Alternatives> || ...);
+
 }  // namespace required_detail
 
 /// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T.
-/// A request whose answer has no name gets only a warning, because it works while both actors are on one node.
+/// A lossy type, or a request whose answer has no name, gets only a warning: it works while both actors are on one
+/// node.
 template <typename T>
 constexpr void require_sendable() {
   if constexpr (actor_kernel::is_variant<T>) {
@@ -77,6 +89,8 @@ constexpr void require_sendable() {
     if constexpr (request_message<T>) {
       if constexpr (!required_detail::has_named_answer<reply_of<T>>) {
         required_detail::warn_of_unnamed_reply<T, reply_of<T>>();
+      } else if constexpr (required_detail::is_lossy_answer<reply_of<T>>) {
+        required_detail::warn_of_lossy_type<reply_of<T>>();
       }
     } else if constexpr (actor_kernel::names_reply<T>) {
       if constexpr (!has_codec<actor_kernel::call_reply<T>>) {
@@ -85,6 +99,8 @@ constexpr void require_sendable() {
     }
     if constexpr (kind_of<T>() == kind::aggregate) {
       required_detail::check_members<T>();
+    } else if constexpr (support_of<T>() == support::lossy) {
+      required_detail::warn_of_lossy_type<T>();
     } else {
       static_assert(is_serialisable<T>(),
                     "this type cannot be sent to another node: make it an aggregate without C arrays, or give it a "

@@ -18,7 +18,7 @@ reply_without_a_name() noexcept {}
 
 template <typename Reply>
 [[deprecated(
-    "this request's reply cannot be sent to another node (such as a pointer): see "
+    "this request's reply cannot be sent to another node (such as a pointer): give its type a muster::codec; see "
     "docs/reference/messages.md")]] constexpr void
 reply_cannot_be_sent() noexcept {}
 
@@ -27,6 +27,18 @@ template <typename Variant>
     "other nodes cannot find the actors of this key, because its std::variant has no name: before the key, write "
     "template <> inline constexpr std::string_view muster::message_name<YOUR_VARIANT> = \"a.name\";")]] constexpr void
 variant_without_a_name() noexcept {}
+
+template <typename Type>
+[[deprecated(
+    "this type, or a type in it, would arrive changed, so it is not sent to other nodes: before its first use, write "
+    "template <> struct muster::codec<THE_TYPE> with the functions write and read; see "
+    "docs/reference/messages.md")]] constexpr void
+type_needs_a_codec() noexcept {}
+
+template <typename Type>
+constexpr void warn_of_lossy_type() noexcept {
+  type_needs_a_codec<Type>();
+}
 
 template <typename Variant>
 constexpr void warn_of_unnamed_variant() noexcept {

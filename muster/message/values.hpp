@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <string>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -16,6 +18,7 @@
 #include "muster/message/kinds.hpp"
 #include "muster/message/members.hpp"
 #include "muster/message/reader.hpp"
+#include "muster/message/unnamed_reply.hpp"
 #include "muster/message/writer.hpp"
 
 /// Writes and reads values of all kinds. An aggregate is written as a length-prefixed block. This lets a later build of
@@ -31,6 +34,11 @@ template <typename M>
 template <typename M>
 void make_decodable() noexcept;
 
+// The causes of failures are formatted out of line, so that each message type adds little code.
+void reject_enumerator(reader& from, std::string_view type, std::int64_t value, bool is_in_scanned_range);
+void reject_number(reader& from, std::string_view what, std::int64_t value);
+[[nodiscard]] std::string needs_codec(std::string_view type);
+
 // `Encoding` is `slice` for a value inside a Slice struct, and `message` otherwise.
 template <encoding Encoding, typename T>
 void put(writer& into, const T& value);
@@ -42,7 +50,12 @@ template <encoding Encoding, typename T>
   if constexpr (kind_of<T>() == kind::custom_codec) {
     static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
     const reader::block scope{from};
-    return codec<T>::read(from);
+    try {
+      return codec<T>::read(from);
+    } catch (...) {
+      from.remember_position();
+      throw;
+    }
   } else {
     T out{};
     read_into<Encoding>(from, out);
@@ -95,7 +108,9 @@ template <encoding Encoding, typename E>
   if constexpr (Encoding == encoding::slice) {
     const std::size_t raw_value = from.size();
     value = static_cast<number>(raw_value);
-    if (static_cast<std::size_t>(value) != raw_value) from.set_failed();
+    if (static_cast<std::size_t>(value) != raw_value) {
+      reject_number(from, "the value of an enum", static_cast<std::int64_t>(raw_value));
+    }
   } else if constexpr (std::is_same_v<number, bool>) {
     value = from.boolean();
   } else {
@@ -103,7 +118,10 @@ template <encoding Encoding, typename E>
   }
   // `contains` takes an int64_t, so values above INT64_MAX are accepted unchecked.
   if (static_cast<std::uint64_t>(value) <= INT64_MAX || std::is_signed_v<number>) {
-    if (!enumerators<E>::contains(static_cast<std::int64_t>(value))) from.set_failed();
+    const auto wide = static_cast<std::int64_t>(+value);
+    if (!enumerators<E>::contains(wide)) {
+      reject_enumerator(from, actor_kernel::compiler_name<E>(), wide, enumerators<E>::is_scanned(wide));
+    }
   }
   return from.failed() ? E{} : static_cast<E>(value);
 }
@@ -125,7 +143,7 @@ template <typename Rep>
   } else {
     const auto raw_value = static_cast<std::int64_t>(from.u64());
     const Rep ticks = static_cast<Rep>(raw_value);
-    if (static_cast<std::int64_t>(ticks) != raw_value) from.set_failed();
+    if (static_cast<std::int64_t>(ticks) != raw_value) reject_number(from, "the tick count of a duration", raw_value);
     return ticks;
   }
 }
@@ -140,50 +158,65 @@ concept packed_numbers = std::endian::native == std::endian::little&& requires(T
 }
 &&(kind_of<typename T::value_type>() == kind::number || kind_of<typename T::value_type>() == kind::real);
 
+/// Replaces the items of a container. `add_item` reads and adds one item, whose encoding begins with a `First`.
+template <encoding Encoding, typename First, typename T, typename AddItem>
+void read_items(reader& from, T& value, const AddItem& add_item) {
+  value.clear();
+  const std::size_t count = from.count(bytes_min<Encoding, First>());
+  if (count != 0 && has_null_function(value)) from.set_failed(needs_codec(actor_kernel::compiler_name<T>()));
+  from.keep(count * sizeof(typename T::value_type));  // charges the items to the reader's memory budget
+  if (from.failed()) return;
+  if constexpr (ring_buffer<T>) {
+    if (value.capacity() < count) value.set_capacity(count);
+  }
+  for (reader::position at{from, "item"}; at.number() != count && !from.failed();) {
+    at.advance();
+    add_item();
+  }
+  // A set or a map drops duplicate keys, and a bounded container may drop what does not fit.
+  if (static_cast<std::size_t>(value.size()) != count) {
+    from.set_failed("a container has duplicate keys or too many items");
+  }
+}
+
 template <encoding Encoding, typename T>
 void read_into_sequence(reader& from, T& value) {
   using item = typename T::value_type;
-  value.clear();
   if constexpr (packed_numbers<T>) {
+    value.clear();
     value.resize(from.count(sizeof(item)));
     const byte_view content = from.raw(value.size() * sizeof(item));
     if (!content.empty()) std::memcpy(value.data(), content.data(), content.size());
   } else {
-    // Grow item by item, so that a forged count cannot cause a large allocation.
-    for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed();
-         --remaining) {
-      from.keep(sizeof(item));  // charges the item to the reader's memory budget
-      value.push_back(read_value<Encoding, item>(from));
-    }
+    read_items<Encoding, item>(from, value, [&] { value.push_back(read_value<Encoding, item>(from)); });
+  }
+}
+
+/// A comparator's state is not sent. The items come in the sender's order, so a key that does not belong at the end
+/// shows that the receiver's comparator differs.
+template <typename T>
+void check_order(reader& from, const T& value, const typename T::key_type& next) {
+  if constexpr (has_stateful_comparator<T>) {
+    if (value.upper_bound(next) != value.end()) from.set_failed(needs_codec(actor_kernel::compiler_name<T>()));
   }
 }
 
 template <encoding Encoding, typename T>
 void read_into_map(reader& from, T& value) {
-  using key = typename T::key_type;
-  value.clear();
-  for (std::size_t remaining = from.count(bytes_min<Encoding, key>()); remaining != 0 && !from.failed(); --remaining) {
-    from.keep(sizeof(typename T::value_type));
-    // Read the key first, because the arguments of `emplace` may be evaluated in any order.
-    key item_key = read_value<Encoding, key>(from);
-    auto inserted = value.emplace(std::move(item_key), read_value<Encoding, typename T::mapped_type>(from));
-    if constexpr (requires { inserted.second; }) {
-      if (!inserted.second) from.set_failed();  // duplicate key
-    }
-  }
+  read_items<Encoding, typename T::key_type>(from, value, [&] {
+    auto key = read_value<Encoding, typename T::key_type>(from);
+    check_order(from, value, key);
+    value.emplace(std::move(key), read_value<Encoding, typename T::mapped_type>(from));
+  });
 }
 
 template <encoding Encoding, typename T>
 void read_into_set(reader& from, T& value) {
-  using item = typename T::value_type;
-  value.clear();
-  for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed(); --remaining) {
-    from.keep(sizeof(item));
-    auto inserted = value.insert(read_value<Encoding, item>(from));
-    if constexpr (requires { inserted.second; }) {
-      if (!inserted.second) from.set_failed();
-    }
-  }
+  read_items<Encoding, typename T::key_type>(from, value, [&] {
+    auto key = read_value<Encoding, typename T::key_type>(from);
+    check_order(from, value, key);
+    value.insert(std::move(key));
+  });
 }
 
 template <encoding Encoding, typename... Alternatives>
@@ -193,7 +226,7 @@ void read_into_variant(reader& from, std::variant<Alternatives...>& value) {
     return ((index == I && (value.template emplace<I>(read_value<Encoding, Alternatives>(from)), true)) || ...);
   }
   (std::index_sequence_for<Alternatives...>{});
-  if (!is_valid_index) from.set_failed();
+  if (!is_valid_index) reject_number(from, "the index of a variant", static_cast<std::int64_t>(index));
 }
 
 /// Writes a Slice struct. It gets a length prefix, unless it is inside another Slice struct.
@@ -212,8 +245,10 @@ void put_slice(writer& into, const T& value) {
 
 template <encoding Encoding, typename T>
 void read_into_slice(reader& from, T& value) {
+  reader::position at{from, "member"};
   // `ice_tuple` returns const references, but `value` is not const, so the cast is safe.
   const auto read_member = [&]<typename Member>(const Member& member) {
+    at.advance();
     if (Encoding == encoding::slice || !from.at_end()) read_into<encoding::slice>(from, const_cast<Member&>(member));
   };
   const auto read_members = [&] {
@@ -299,6 +334,8 @@ void put(writer& into, const T& value) {
     static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
     const writer::block scope{into};
     codec<T>::write(value, into);
+  } else if constexpr (value_kind == kind::lossy) {
+    into.set_failed(needs_codec(actor_kernel::compiler_name<T>()));
   } else if constexpr (value_kind == kind::boolean) {
     into.boolean(value);
   } else if constexpr (value_kind == kind::number) {
@@ -321,7 +358,7 @@ void put(writer& into, const T& value) {
     into.boolean(value.has_value());
     if (value) put<Encoding, typename T::value_type>(into, *value);
   } else if constexpr (value_kind == kind::variant) {
-    if (value.valueless_by_exception()) return into.set_failed();
+    if (value.valueless_by_exception()) return into.set_failed("a variant has no value");
     into.size(value.index());
     std::visit([&](const auto& alternative) { put<Encoding>(into, alternative); }, value);
   } else if constexpr (value_kind == kind::array) {
@@ -370,6 +407,8 @@ void read_into(reader& from, T& value) {
   static_assert(value_kind != kind::none, "this type cannot be read: see docs/reference/messages.md");
   if constexpr (value_kind == kind::custom_codec) {
     value = read_value<Encoding, T>(from);
+  } else if constexpr (value_kind == kind::lossy) {
+    from.set_failed(needs_codec(actor_kernel::compiler_name<T>()));
   } else if constexpr (value_kind == kind::boolean) {
     value = from.boolean();
   } else if constexpr (value_kind == kind::number) {
@@ -394,9 +433,14 @@ void read_into(reader& from, T& value) {
   } else if constexpr (value_kind == kind::variant) {
     read_into_variant<Encoding>(from, value);
   } else if constexpr (value_kind == kind::array) {
-    for (auto& item : value) read_into<Encoding>(from, item);
+    reader::position at{from, "item"};
+    for (auto& item : value) {
+      at.advance();
+      read_into<Encoding>(from, item);
+    }
   } else if constexpr (value_kind == kind::tuple) {
-    std::apply([&](auto&... parts) { (read_into<Encoding>(from, parts), ...); }, value);
+    reader::position at{from, "element"};
+    std::apply([&](auto&... parts) { ((at.advance(), read_into<Encoding>(from, parts)), ...); }, value);
   } else if constexpr (value_kind == kind::sequence) {
     read_into_sequence<Encoding>(from, value);
   } else if constexpr (value_kind == kind::set) {
@@ -418,18 +462,21 @@ void read_into(reader& from, T& value) {
     read_into_graph(from, value);
   } else if constexpr (value_kind == kind::aggregate) {
     const reader::block scope{from};
+    reader::position at{from, "member"};
     for_each_member(value, [&](auto& member) {
+      at.advance();
       if (!from.at_end()) read_into<Encoding>(from, member);
     });
   }
 }
 
 /// Writes one value. A specialisation of `codec` can call this to write a member.
-template <serialisable T>
+template <serialisable_or_lossy T>
 void write(writer& into, const T& value) {
+  if constexpr (support_in_place<T>() == support::lossy) required_detail::warn_of_lossy_type<T>();
   put<encoding::message>(into, value);
 }
-template <serialisable T>
+template <serialisable_or_lossy T>
 [[nodiscard]] T read(reader& from) {
   return read_value<encoding::message, T>(from);
 }

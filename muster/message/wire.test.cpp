@@ -214,6 +214,13 @@ TEST(a_late_failure_that_is_reported, has_the_golden_bytes) {
   EXPECT_EQ(notice::decode_late_failure(golden_notice(notice::undelivered)), sample);
 }
 
+TEST(a_late_failure_with_a_cause, has_the_golden_bytes) {
+  const notice::late_failure sample{cluster::delivery_failure::undecodable, "m", {}, /*is_reported=*/false, "no"};
+  const bytes golden = tests::golden("causes-1").at(std::string{notice::undelivered});
+  EXPECT_EQ(as_hex(encode(sample)), as_hex(golden));
+  EXPECT_EQ(notice::decode_late_failure(golden), sample);
+}
+
 TEST_F(tapped_nodes, say_why_an_ask_is_unanswered_with_the_golden_bytes) {
   (void)owed_answer();
   expect_sent_unanswered("dropped");
@@ -225,7 +232,7 @@ TEST_F(tapped_nodes, say_why_an_ask_is_unanswered_with_the_golden_bytes) {
   owed_answer<nameless>().tell({});
   expect_sent_unanswered("unsendable");
   owed_answer().tell(std::string(2'000'000, 'x'));
-  expect_sent_unanswered("beyond_limit");
+  EXPECT_EQ(as_hex(take("muster.unanswered").content), as_hex(tests::golden("causes-1").at("beyond_limit")));
   EXPECT_TRUE(actor_kernel::refs::target(owed_answer())->try_fail_ask({errc::conflict, "no"}));
   expect_sent_unanswered("refused");
   actor_kernel::refs::target(owed_answer())->refuse_call({errc::unavailable, "no"});

@@ -22,6 +22,10 @@ std::array<std::uint8_t, Count> little_endian_bytes(std::uint64_t value) {
 
 }  // namespace
 
+void writer::set_failed(std::string_view cause) noexcept {
+  if (!std::exchange(failed_, true)) failure_ = cause.substr(0, cause_bytes_max);
+}
+
 void writer::u16(std::uint16_t value) { raw(little_endian_bytes<2>(value)); }
 void writer::u32(std::uint32_t value) { raw(little_endian_bytes<4>(value)); }
 void writer::u64(std::uint64_t value) { raw(little_endian_bytes<8>(value)); }
@@ -30,7 +34,7 @@ void writer::f64(double value) { u64(std::bit_cast<std::uint64_t>(value)); }
 
 void writer::size(std::size_t value) {
   if (value > size_max) {
-    set_failed();
+    set_failed("a string or a container has 2^31 or more items");
   } else if (value < long_size) {
     u8(static_cast<std::uint8_t>(value));
   } else {
@@ -49,14 +53,14 @@ void writer::raw(byte_view content) { out_.insert(out_.end(), content.begin(), c
 writer::block::block(writer& into) : into_{into}, begin_{into.out_.size()} {
   // Most blocks are short, so reserve only one byte for the size. The destructor inserts four more if needed.
   into_.u8(0);
-  if (++into_.depth_ > nesting_max) into_.set_failed();
+  if (++into_.depth_ > nesting_max) into_.set_failed(nested_too_deeply);
 }
 
 writer::block::~block() {
   --into_.depth_;
   const std::size_t size = into_.out_.size() - begin_ - 1;
   if (size > size_max) {
-    into_.set_failed();
+    into_.set_failed("a value takes 2 GiB or more");
   } else if (size < long_size) {
     into_.out_[begin_] = static_cast<std::uint8_t>(size);
   } else {
@@ -73,9 +77,11 @@ void write_content(byte_writer& into, const void* value, void (*write)(writer& i
   out.reserve(small_message_bytes);
   out.u8(content_version);
   write(out, value);
-  // After a failure, write only a 0. The receiver reads it as an invalid version and rejects the message.
-  if (out.failed()) return into.u8(0);
-  into.raw(out.written());
+  if (!out.failed()) return into.raw(out.written());
+  writer report;
+  report.u8(failed_content);
+  report.string(out.failure());
+  into.raw(report.written());
 }
 
 }  // namespace muster::message

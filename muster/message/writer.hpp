@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -12,8 +13,13 @@ namespace muster::message {
 
 /// The version of the format. It is the first byte of every encoded message.
 inline constexpr std::uint8_t content_version = 1;
+/// The first byte of a message that could not be encoded. The cause follows as a string.
+inline constexpr std::uint8_t failed_content = 0;
+/// A longer cause of a failure is truncated.
+inline constexpr std::size_t cause_bytes_max = 512;
 /// The deepest nesting of length-prefixed blocks that can be written or read.
 inline constexpr std::size_t nesting_max = 100;
+inline constexpr std::string_view nested_too_deeply = "its values are nested more than 100 levels deep";
 
 /// Writes a message's content in Ice's encoding 1.1. Numbers are little-endian with a fixed width. A size is one byte,
 /// or the byte 255 followed by four bytes. docs/internals/protocols/messages.md describes each kind of value.
@@ -49,9 +55,10 @@ class writer {
     const std::size_t begin_;
   };
 
-  /// Marks the content as invalid. The message is still sent, with a single 0 byte as its content. The receiver
-  /// rejects it and notifies the sending node, which reports a dead letter.
-  void set_failed() noexcept { failed_ = true; }
+  /// Marks the content as invalid. The message is still sent, but holds only the cause of the first failure. The
+  /// receiver rejects it and notifies the sending node, which reports a dead letter.
+  void set_failed(std::string_view cause = "a value is invalid") noexcept;
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const bytes& written() const noexcept { return out_; }
 
@@ -59,6 +66,7 @@ class writer {
   bytes out_;
   std::size_t depth_{0};
   bool failed_{false};
+  std::string failure_;
 };
 
 /// Writes a whole message: first `content_version`, then the bytes that `write` produces for `value`.

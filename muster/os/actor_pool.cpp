@@ -127,7 +127,7 @@ actor_kernel::executor_figures actor_pool::thread_figures() const {
   return out;
 }
 
-void actor_pool::set_slow_turn(duration limit) noexcept { parts_->watch.set_limit(limit); }
+void actor_pool::set_slow_turn(any_duration limit) noexcept { parts_->watch.set_limit(limit); }
 
 void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
   parts_->monitor.wake_at(deadline, std::move(turn));

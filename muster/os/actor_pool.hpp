@@ -7,6 +7,7 @@
 #include <thread>  // unused here, but programs get std::jthread through this header
 
 #include "muster/actor/executor.hpp"
+#include "muster/base/any_duration.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
@@ -68,7 +69,7 @@ class actor_pool final : public actor_executor {
 
   [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
   /// See `options::slow_turn`.
-  void set_slow_turn(duration limit) noexcept;
+  void set_slow_turn(any_duration limit) noexcept;
   /// From the first call on, the pool's idle threads also wait for sockets. Fails like `socket_poller::make`.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 

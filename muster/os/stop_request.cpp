@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "muster/base/invariant.hpp"
+#include "muster/base/refused.hpp"
 
 namespace muster::os {
 namespace {
@@ -27,7 +28,9 @@ stop_request::~stop_request() { ::sem_destroy(&requests_); }
 void stop_request::make() noexcept { ::sem_post(&requests_); }
 
 void stop_request::wait(const std::function<void()>& on_ready) {
-  MUSTER_INVARIANT(awaited_request.exchange(this) == nullptr, "one thread of a process waits for a stop at a time");
+  if (stop_request* none = nullptr; !awaited_request.compare_exchange_strong(none, this)) {
+    throw refused{{errc::conflict, "another thread already waits for SIGINT and SIGTERM; call run() on only one node"}};
+  }
   struct sigaction action {};
   action.sa_handler = handle_stop_signal;
   action.sa_flags = SA_RESTART;

@@ -236,6 +236,7 @@ dispatcher::attempt dispatcher::deliver(state& locked, const key_endpoint& to, e
 
 dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& node, std::string_view key,
                                              erased_message& item, byte_view encoded) const {
+  if (!item.is_sendable()) return tell_outcome::unsendable;
   const auto cluster_route = setup_.kernel->route();
   if (cluster_route == nullptr) return std::nullopt;
   locked.recipient.node = node;

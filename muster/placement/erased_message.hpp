@@ -23,6 +23,8 @@ class erased_message : public actor_kernel::envelope {
   /// A pointer to an instantiation of `deliver_as`.
   using deliver_function = void (*)(erased_message& item, actor_kernel::cell& receiver);
 
+  /// False if the message can go only to an actor of this node.
+  [[nodiscard]] virtual bool is_sendable() const noexcept { return true; }
   /// Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
@@ -75,13 +77,14 @@ class routed_bytes final : public erased_message {
 template <typename T>
 class typed_message final : public erased_message {
  public:
-  explicit typed_message(T&& content) : content_{std::move(content)} { trace = actor_kernel::trace_here(); }
+  explicit typed_message(T&& content) : content_(std::move(content)) { trace = actor_kernel::trace_here(); }
 
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &actor_kernel::type_of<T>; }
+  [[nodiscard]] bool is_sendable() const noexcept override { return sendable<T>; }
   void write(byte_writer& into) override {
     refs_.clear();  // it may have waited as bytes before
     const message::unsent_refs_scope scope{refs_};
-    message::content_codec<T>::write(content_, into);
+    if constexpr (sendable<T>) message::content_codec<T>::write(content_, into);
   }
   void handle_sent() noexcept override {
     for (const auto& ref : refs_) ref->handle_ref_sent();

@@ -73,13 +73,21 @@ tell_outcome key_endpoint::send(erased_message_ptr& item, on_refusal refusal_mod
 }
 
 tell_outcome key_endpoint::report(tell_outcome outcome, const actor_kernel::envelope& item, on_refusal refusal_mode) {
-  const bool is_overload = outcome == tell_outcome::overloaded;
-  if (is_overload || refusal_mode == on_refusal::dead_letter) reject(item, actor_kernel::reason_of(outcome));
-  return is_overload ? tell_outcome::accepted : outcome;  // the ask has failed already
+  // A link's refusal cannot express these two causes, so the ask is failed here.
+  const bool fails_ask =
+      outcome == tell_outcome::overloaded || (outcome == tell_outcome::too_large && item.is_encoded && item.request);
+  if (fails_ask || refusal_mode == on_refusal::dead_letter) reject(item, actor_kernel::reason_of(outcome));
+  return fails_ask ? tell_outcome::accepted : outcome;
 }
 
 void key_endpoint::reject(const actor_kernel::envelope& item, dead_letter_reason reason) {
-  actor_kernel::reject(*dispatcher_->setup().kernel, *this, item, reason);
+  actor_kernel::kernel_state& system = *dispatcher_->setup().kernel;
+  if (reason != dead_letter_reason::unsendable) return actor_kernel::reject(system, *this, item, reason);
+  const auto* const routed = dynamic_cast<const erased_message*>(&item);
+  const auto outcome = routed != nullptr && !routed->is_sendable() ? tell_outcome::unsendable : tell_outcome::too_large;
+  system.dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(), reason, cause_of(outcome, *this));
+  if (!item.request) return;
+  fail_request(system, *item.request, to_result(outcome, *this).error(), actor_kernel::request_fate::not_delivered);
 }
 
 }  // namespace muster::placement

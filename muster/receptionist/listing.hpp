@@ -13,6 +13,17 @@
 #include "muster/receptionist/typed_rows.hpp"
 
 namespace muster {
+namespace receptionist {
+
+/// Returns `refs[index]` for an index that comes from the program, and throws `refused` if it is out of range.
+template <typename Refs>
+[[nodiscard]] const auto& ref_at(const Refs& refs, std::size_t index) {
+  if (index < refs.size()) return refs[index];
+  throw refused{{errc::invalid_argument,
+                 fmt::format("the index {} is out of range for a listing of {} actors", index, refs.size())}};
+}
+
+}  // namespace receptionist
 
 /// An immutable list of actor refs, ordered by node and then path, so the order is the same on all nodes. Copies share
 /// their data. The refs are built on first access, so a list that is never read costs almost nothing.
@@ -33,12 +44,14 @@ class ref_list {
   }
   [[nodiscard]] bool empty() const { return view().empty(); }
   [[nodiscard]] std::size_t size() const { return view().size(); }
-  /// Aborts unless `index` is below `size()`. A listing can be empty, so check before using `[0]`.
+  /// Throws `refused` unless `index` is below `size()`. A listing can be empty, so check before using `[0]`.
   [[nodiscard]] const actor_ref<T>& operator[](std::size_t index) const {
     const auto refs = view();
-    MUSTER_INVARIANT(index < refs.size(), "the index of a ref is below the size of its listing");
-    return refs[index];
+    return receptionist::ref_at(refs, index);
   }
+  /// `front` and `back` throw `refused` if the list is empty.
+  [[nodiscard]] const actor_ref<T>& front() const { return (*this)[0]; }
+  [[nodiscard]] const actor_ref<T>& back() const { return (*this)[empty() ? 0 : size() - 1]; }
   [[nodiscard]] auto begin() const { return view().begin(); }
   [[nodiscard]] auto end() const { return view().end(); }
 

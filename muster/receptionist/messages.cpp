@@ -1,5 +1,7 @@
 #include "muster/receptionist/messages.hpp"
 
+#include <ostream>
+
 namespace muster::receptionist {
 
 const listing_sender& any_listing_sender() noexcept {
@@ -25,6 +27,13 @@ std::string_view to_string(refusal reason) noexcept {
     case refusal::over_bound: return "over_bound";
   }
   return "unknown";
+}
+
+std::ostream& operator<<(std::ostream& out, printing::streamed<refusal> reason) {
+  return out << to_string(reason.value);
+}
+std::ostream& operator<<(std::ostream& out, printing::streamed<rejection> reason) {
+  return out << to_string(reason.value);
 }
 
 }  // namespace muster::receptionist

@@ -42,6 +42,8 @@ enum class refusal : std::uint8_t {
   closed,       ///< this node is a guest, is leaving or has left; `register_refused::sentence` says why
 };
 [[nodiscard]] std::string_view to_string(refusal reason) noexcept;
+std::ostream& operator<<(std::ostream& out, printing::streamed<refusal> reason);
+std::ostream& operator<<(std::ostream& out, printing::streamed<rejection> reason);
 
 /// The registration failed. The request's `reply_to` gets this answer if its actor or `ask` accepts it, for example as
 /// `std::variant<registered, register_refused>`. An `ask<registered>` fails with an error instead. For an actor that
@@ -202,4 +204,9 @@ using request = std::variant<register_, deregister, find, subscribe, unsubscribe
 namespace muster {
 using receptionist::any_subscribe_rejected;
 using receptionist::subscribe_rejected;
+
+template <>
+inline constexpr bool formats_by_name<receptionist::refusal> = true;
+template <>
+inline constexpr bool formats_by_name<receptionist::rejection> = true;
 }  // namespace muster

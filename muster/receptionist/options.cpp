@@ -26,7 +26,7 @@ options& options::max_subscribers_total(std::int64_t value) {
   return *this;
 }
 
-options& options::gossip_interval(duration value) {
+options& options::gossip_interval(any_duration value) {
   gossip_interval_ = value;
   return *this;
 }

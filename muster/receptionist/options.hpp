@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "muster/base/any_duration.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
@@ -46,7 +47,7 @@ class options {
   options& max_subscribers_total(std::int64_t value);
   /// Another name for `max_subscribers_total`.
   options& max_subscriptions_total(std::int64_t value) { return max_subscribers_total(value); }
-  options& gossip_interval(duration value);
+  options& gossip_interval(any_duration value);
   options& watch_registered(bool value);
   options& repeat_when_complete(bool value);
   /// Supplies the properties. Those without the prefix `cluster.receptionist.` are ignored.

@@ -106,7 +106,7 @@ void handle::find_complete(const any_key& key, duration timeout,
       });
 }
 
-std::future<result<any_listing>> handle::find_complete(const any_key& key, duration timeout) const {
+std::future<result<any_listing>> handle::find_complete(const any_key& key, any_duration timeout) const {
   const auto answer = std::make_shared<std::promise<result<any_listing>>>();
   auto future = answer->get_future();
   find_complete(key, timeout, [answer](const result<any_listing>& found) { answer->set_value(found); });
@@ -200,6 +200,18 @@ handle start(actor_system& system, std::shared_ptr<directory> registrations, con
   auto started = try_start(system, std::move(registrations), requested);
   if (!started) throw refused{std::move(started).error()};
   return *std::move(started);
+}
+
+handle running_in(const actor_system& system) {
+  auto state = running_receptionists().with([&](const running_map& instances) {
+    const auto found = instances.find(system.kernel().get());
+    return found != instances.end() ? found->second.lock() : nullptr;
+  });
+  const auto target = ref_for<message>(system.find(receptionist_path));
+  if (state && target) return {std::move(state), target};
+  throw refused{
+      {errc::unavailable,
+       fmt::format("the actor system '{}' has no receptionist; call receptionist::start first", system.name())}};
 }
 
 }  // namespace muster::receptionist

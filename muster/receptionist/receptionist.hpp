@@ -48,7 +48,7 @@ class handle {
   /// `timeout`. An actor must not wait for a future; it asks with `find::when_complete`.
   template <typename T>
   [[nodiscard]] std::future<result<listing<T>>> find_complete(const service_key<T>& key,
-                                                              duration timeout = default_ask_timeout) const {
+                                                              any_duration timeout = default_ask_timeout) const {
     const auto answer = std::make_shared<std::promise<result<listing<T>>>>();
     auto future = answer->get_future();
     find_complete(key, timeout, [answer](const result<any_listing>& found) {
@@ -57,7 +57,7 @@ class handle {
     return future;
   }
   [[nodiscard]] std::future<result<any_listing>> find_complete(const any_key& key,
-                                                               duration timeout = default_ask_timeout) const;
+                                                               any_duration timeout = default_ask_timeout) const;
 
   /// For routers: records a dead letter for a message that had no recipient.
   void publish_unrouted(const actor_kernel::message_type& type) const;
@@ -108,4 +108,12 @@ handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster
 handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested = {});
 handle start(actor_system& system, std::nullptr_t, const options& requested = {});
 
+/// Internal: returns the system's receptionist, and throws `refused` if none is running.
+[[nodiscard]] handle running_in(const actor_system& system);
+
 }  // namespace muster::receptionist
+
+template <typename M>
+muster::receptionist::handle muster::actor_context<M>::receptionist() const {
+  return muster::receptionist::running_in(system());
+}

@@ -75,7 +75,7 @@ class typed_routed_ask final : public routed_ask {
                    actor_kernel::cell* asker)
       : routed_ask{router.kernel(), timeout, asker},
         router_{router},
-        request_{std::move(request)},
+        request_(std::move(request)),
         complete_{std::move(complete)} {}
 
  private:

@@ -16,6 +16,7 @@
 #include "muster/base/prng.hpp"
 #include "muster/gossip/stable_hash.hpp"
 #include "muster/receptionist/early_messages.hpp"
+#include "muster/receptionist/listing.hpp"
 #include "muster/receptionist/listing_sender.hpp"
 #include "muster/receptionist/routed_ask.hpp"
 #include "muster/receptionist/routing.hpp"
@@ -36,7 +37,8 @@ class router {
  public:
   using message_type = T;
   using routee_type = actor_ref<T>;
-  /// A routing strategy: returns an index into `refs`, which is never empty.
+  /// A routing strategy: returns an index into `refs`, which is never empty. For any other index the router throws
+  /// `refused`.
   using choice = std::function<std::size_t(std::span<const actor_ref<T>> refs, const T& message)>;
 
   /// Chooses each actor in turn.
@@ -82,7 +84,8 @@ class router {
       std::vector<actor_ref<T>> local;
       std::ranges::copy_if(refs, std::back_inserter(local), [](const any_ref& ref) { return !ref.is_remote(); });
       if (local.empty()) return among(refs, message);
-      return static_cast<std::size_t>(std::ranges::find(refs, local[among(local, message)]) - refs.begin());
+      return static_cast<std::size_t>(std::ranges::find(refs, receptionist::ref_at(local, among(local, message))) -
+                                      refs.begin());
     };
     return stays_indifferent ? indifferent{std::move(local_first)} : local_first;
   }
@@ -108,7 +111,7 @@ class router {
   /// request surely was not delivered, so a request is handled at most once. And unless the first actor is gone, it
   /// tries only one that the strategy chooses by itself. So with `by_hash` a request stays with its actor.
   template <actor_kernel::askable Request>
-  [[nodiscard]] auto ask(Request request, duration timeout = default_ask_timeout) const {
+  [[nodiscard]] auto ask(Request request, any_duration timeout = default_ask_timeout) const {
     actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
     auto future = answer.promise.get_future();
     start_ask(std::move(request), timeout, std::move(answer), /*asker=*/nullptr);
@@ -116,7 +119,7 @@ class router {
   }
   /// The same with a callback; see `actor_system::ask`.
   template <actor_kernel::askable Request, typename OnReply>
-  void ask(Request request, duration timeout, OnReply on_reply) const {
+  void ask(Request request, any_duration timeout, OnReply on_reply) const {
     start_ask(std::move(request), timeout,
               actor_kernel::callback_answer<OnReply>{derived().kernel(), std::move(on_reply)}, /*asker=*/nullptr);
   }
@@ -159,7 +162,7 @@ class router {
   [[nodiscard]] actor_ref<T> pick(const T& message) const {
     const auto refs = derived().routees();
     const auto routees = refs.view();
-    return routees.empty() ? actor_ref<T>{} : routees[strategy_(routees, message)];
+    return routees.empty() ? actor_ref<T>{} : receptionist::ref_at(routees, strategy_(routees, message));
   }
 
   /// Ignores the strategy and chooses the actor with the fewest messages in flight. Each call counts as one message in
@@ -261,7 +264,7 @@ class router {
     }
     constexpr int choices_max = 8;
     for (int i = 0; i < choices_max && !offered.empty(); ++i) {
-      const actor_ref<T>& chosen = offered[strategy_(offered, message)];
+      const actor_ref<T>& chosen = receptionist::ref_at(offered, strategy_(offered, message));
       if (refusal_of(chosen) == refusers.end()) return chosen;
     }
     return {};

@@ -68,6 +68,11 @@ class service_host {
   auto spawn(std::string_view name, Args&&... args) const {
     return system_->spawn<T>(name, std::forward<Args>(args)...);
   }
+  /// `Options` is a template parameter so that `spawn({}, ...)` chooses the other overload, and is not ambiguous.
+  template <typename T, std::same_as<spawn_options> Options = spawn_options, typename... Args>
+  auto spawn(const Options& options, Args&&... args) const {
+    return system_->spawn<T>(options, std::forward<Args>(args)...);
+  }
 
   /// A guest calls services, but offers none.
   [[nodiscard]] bool is_guest() const noexcept { return receptionist_.is_guest(); }

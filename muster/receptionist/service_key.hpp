@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <ostream>
 #include <string_view>
 #include <utility>
 
@@ -31,6 +32,7 @@ class any_key {
 
   friend bool operator==(const any_key& a, const any_key& b) noexcept { return a.hash_ == b.hash_ && a.id_ == b.id_; }
   friend std::strong_ordering operator<=>(const any_key& a, const any_key& b) noexcept { return a.id_ <=> b.id_; }
+  friend std::ostream& operator<<(std::ostream& out, printing::streamed<any_key> key) { return out << key.value.id(); }
 
  private:
   gossip::shared_text id_;

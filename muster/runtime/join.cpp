@@ -130,6 +130,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                               .has_ice = ice != nullptr});
   if (!plan) return fail(std::move(plan).error());
   if (auto usable = check_seeds_can_answer(*plan); !usable) return fail(std::move(usable).error());
+  if (auto names = message::check_message_names(); !names) return fail(std::move(names).error());
   // Guests must leave descriptors for the members and for the program.
   plan->node.guests_max = std::min(plan->node.guests_max, net::sockets_max() / 2);
   if (ice == nullptr) {

@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/actor/kernel_state.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/entropy.hpp"
@@ -36,6 +37,7 @@ struct node::parts {
                 .log = wanted.log,
                 .shutdown_timeout = shutdown_timeout,
                 .hooks = wanted.hooks}} {
+    system.kernel()->on_shutdown([this] { stop.make(); });
     settings.properties.try_emplace("cluster.rejoin", "true");
     const auto options = muster::receptionist::options{wanted.receptionist}.add_configuration(settings.properties);
     cluster = muster::cluster::join(system, std::move(settings));
@@ -107,16 +109,18 @@ int node::run() {
       system().try_spawn_system<member_news>({}, [&stop = parts_->stop, has_ended](const member_news& news) {
         if (has_ended(*news.now)) stop.make();
       });
-  if (!watcher) return 0;  // the system stops already
-  cluster()->subscribe(*watcher);
-  // The node takes over actors when it is ready, so the signals must be handled by then.
-  parts_->stop.wait([this] {
-    cluster()->set_ready();
-    std::fflush(stdout);
-  });
+  if (watcher) {  // otherwise the system is already stopping
+    cluster()->subscribe(*watcher);
+    // The node takes over actors when it is ready, so the signals must be handled by then.
+    parts_->stop.wait([this] {
+      cluster()->set_ready();
+      std::fflush(stdout);
+    });
+  }
 
   const auto members = cluster()->members();
-  auto outcome = system().shutdown(parts_->shutdown_timeout);
+  // A shutdown that has already begun keeps its own timeout.
+  auto outcome = system().shutdown(system().kernel()->stop_times().total);
   if (has_ended(*members)) outcome = fail(errc::unavailable, "the node has had to leave: {}", members->why_ended);
   if (!outcome) fmt::print(stderr, "{}: error: {}\n", parts_->program, outcome.error().message);
   return outcome ? 0 : 1;

@@ -59,10 +59,10 @@ class node : public service_host {
   /// The words of the command line that are no options, and all after `--`. See `leaves_unknown_options`.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
-  /// Ends the wait of `holds_readiness`, flushes standard output, and waits for SIGINT, SIGTERM or `stop`. Then it
-  /// leaves the cluster and stops all actors. Only during the wait does it handle these signals. Returns an exit
-  /// status: 1, after a line on standard error, if the node was forced to leave for good or an actor has not stopped in
-  /// time. Only one node of a process may wait.
+  /// Ends the wait of `holds_readiness`, flushes standard output, and waits for SIGINT, SIGTERM, `stop` or a shutdown
+  /// of the actor system. Then it leaves the cluster and stops all actors. Only during the wait does it handle these
+  /// signals. Returns an exit status: 1, after a line on standard error, if the node was forced to leave for good or an
+  /// actor has not stopped in time. Throws `refused` while another thread of the process waits in `run`.
   int run();
   /// For a batch job, instead of `run`: sends the remaining messages, leaves the cluster and stops all actors. Fails if
   /// any message has become a dead letter since the node started, or if an actor has not stopped in time.

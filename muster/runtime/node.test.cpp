@@ -41,6 +41,44 @@ TEST(a_node, is_not_frozen_by_more_blocking_asks_than_it_has_threads) {
   }
 }
 
+TEST(a_node, returns_from_run_when_an_actor_shuts_its_system_down) {
+  muster::node node{{.holds_readiness = true}};
+  auto status = std::async(std::launch::async, [&] { return node.run(); });
+  EXPECT_TRUE(eventually([&] { return node.cluster()->why_not_ready().empty(); }));
+  EXPECT_THROW(muster::node{}.run(), refused) << "only one node can wait for the signals";
+  node.spawn<int>("", [](auto& self, int) { self.system().begin_shutdown(); }).tell(0);
+  EXPECT_EQ(status.wait_for(generous_timeout), std::future_status::ready);
+  node.stop();
+  EXPECT_EQ(status.get(), 0);
+}
+
+struct download {
+  static constexpr std::string_view message_name = "test.node.download";
+  using reply = std::string;
+  std::size_t reply_bytes{0};
+  std::string padding{};
+};
+
+TEST(a_node, names_the_limit_and_its_owner_when_a_request_or_an_answer_is_too_large) {
+  constexpr std::size_t large_bytes = 5'000'000;
+  constexpr auto forever = std::chrono::seconds::max();
+  const muster::node roomy{{.properties = {{"cluster.frame-bytes-max", "8388608"}}}, {.log = nullptr}};
+  const muster::node strict{{.name = "strict", .seeds = {roomy.address()}}, {.log = nullptr}};
+  for (const auto& [server, caller] : {std::pair{&roomy, &strict}, std::pair{&strict, &roomy}}) {
+    const muster::cluster_key<download> key{server->name()};
+    server->offer(key, [](const download& request) { return std::string(request.reply_bytes, 'x'); });
+    ASSERT_TRUE(caller->service(key).ask(download{}, forever).get());
+    for (const download& request : {download{large_bytes}, download{0, std::string(large_bytes, 'x')}}) {
+      const auto answer = caller->service(key).ask(request, generous_timeout).get();
+      ASSERT_FALSE(answer);
+      EXPECT_EQ(answer.error().code, errc::limit_exceeded);
+      EXPECT_TRUE(answer.error().message.ends_with("cluster.frame-bytes-max of the node 'strict'")) << answer.error();
+      EXPECT_EQ(is_safe_to_repeat(answer.error()), request.reply_bytes == 0);
+    }
+  }
+  EXPECT_TRUE(strict.system().shutdown(forever));
+}
+
 TEST(a_node, takes_the_options_of_its_receptionist_from_code_and_from_properties) {
   const muster::node node{{.properties = {{"cluster.receptionist.max-subscribers-total", "9"}}},
                           {.receptionist = receptionist::options{}.max_subscribers_per_key(7)}};

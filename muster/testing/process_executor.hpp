@@ -9,6 +9,7 @@
 
 #include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
+#include "muster/actor/timer_key.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/testing/scheduler.hpp"
 
@@ -21,7 +22,11 @@ class process_executor final : public actor_executor {
   process_executor(scheduler& clock, std::uint64_t seed) noexcept : clock_{clock}, random_{seed} {}
 
   /// Stops the process for `length`, as SIGSTOP and a later SIGCONT would.
-  void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
+  void pause(duration length) noexcept {
+    const instant end = actor_kernel::deadline_after(clock_.now(), length);
+    if (end == instant_never) return freeze();
+    paused_until_ = end;
+  }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
   /// Nothing runs until `thaw`. That is how a killed process looks, whose actors must still be destroyed in the end.
   void freeze() noexcept { is_frozen_ = true; }

@@ -39,11 +39,11 @@ simulated_node& simulated_cluster::operator[](std::string_view name) {
   return *found;
 }
 
-void simulated_cluster::advance(duration period) {
+void simulated_cluster::advance(any_duration period) {
   (void)run_until([] { return false; }, period);
 }
 
-bool simulated_cluster::run_until(const std::function<bool()>& done, duration timeout) {
+bool simulated_cluster::run_until(const std::function<bool()>& done, any_duration timeout) {
   const instant deadline = actor_kernel::deadline_after(clock_.now(), timeout);
   while (!done()) {
     if (!clock_.run_one_until(deadline)) return false;
@@ -64,6 +64,7 @@ void simulated_cluster::add_guest(const std::string& name) {
 }
 
 void simulated_cluster::start(const std::string& name) {
+  if (auto names = message::check_message_names(); !names) throw refused{std::move(names).error()};
   executors_.push_back(std::make_shared<sim::process_executor>(clock_, random_()));
   simulated_node& node = nodes_.emplace_back(name, executors_.back());
   // A node's age comes from its wall clock. Of the nodes that start at one instant, the first must be the oldest.

@@ -54,18 +54,19 @@ class simulated_cluster {
   /// The latest process with this name.
   [[nodiscard]] simulated_node& operator[](std::string_view name);
 
-  void advance(duration period);
+  void advance(any_duration period);
   /// Returns false if `done` has not become true within `timeout`.
-  [[nodiscard]] bool run_until(const std::function<bool()>& done, duration timeout);
+  [[nodiscard]] bool run_until(const std::function<bool()>& done, any_duration timeout);
   /// Like `actor_system::ask` on the node `from`, to which `target` must belong. Runs until the ask has ended.
   template <typename Target, actor_kernel::askable Request>
   [[nodiscard]] auto ask(std::string_view from, const actor_ref<Target>& target, Request request,
-                         duration timeout = default_ask_timeout) {
+                         any_duration timeout = default_ask_timeout) {
     return wait_for((*this)[from].system.ask(target, std::move(request), timeout), timeout);
   }
   /// Runs until the future of an ask is ready, such as that of `service(key).ask(request)`.
   template <typename Reply>
-  [[nodiscard]] result<Reply> wait_for(std::future<result<Reply>> answer, duration timeout = 2 * default_ask_timeout) {
+  [[nodiscard]] result<Reply> wait_for(std::future<result<Reply>> answer,
+                                       any_duration timeout = 2 * default_ask_timeout) {
     const auto has_ended = [&] { return answer.wait_for(duration{0}) == std::future_status::ready; };
     if (run_until(has_ended, timeout)) return answer.get();
     return fail(errc::timed_out, "the ask has not ended in time; its node may not have run");
@@ -80,7 +81,7 @@ class simulated_cluster {
   /// Kills the node if it still runs, and starts a new process with its name.
   void restart(std::string_view name);
   /// As SIGSTOP, and SIGCONT after `length`.
-  void pause(std::string_view name, duration length) { (*this)[name].executor->pause(length); }
+  void pause(std::string_view name, any_duration length) { (*this)[name].executor->pause(length); }
   /// Silently drops all frames between these nodes and the others that exist now.
   void partition(const std::vector<std::string>& side);
   /// Ends all partitions.

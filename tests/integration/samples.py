@@ -83,6 +83,14 @@ class SamplesTest(unittest.TestCase):
             self.assertRegex(process.communicate(timeout=PATIENCE_S)[1], "(?m)^error: .*no seed admits this guest")
             self.assertEqual(process.returncode, 1)
 
+    def test_a_first_program_prints_one_line_instead_of_aborting_as_a_guest(self):
+        seed = self.start_greeter()[1]
+        for program in (sample(), Path(sample()).with_name("greeter"), sample("actors", 2)):
+            for options in (["--guest"], ["--guest", "--seed", seed]):
+                result = run(program, *options)
+                self.assertEqual((result.returncode, result.stderr.count("\n")), (1, 1), result.stderr)
+                self.assertRegex(result.stderr, "error: .*guest")
+
     def test_the_batch_job_exits_with_an_error_unless_it_has_delivered_all_lines(self):
         printer = self.start(sample(number=2))
         address = re.fullmatch(r"\S+ listens: (.*)\n", printer.stderr.readline())[1]

@@ -163,7 +163,7 @@ void instance::deliver_timer(std::uint64_t number) {
   } else {
     auto& [key, period, message, generation] = found->second;
     const instant now = owner_.now();
-    key.due += period;
+    key.due = deadline_after(key.due, period);
     if (key.due <= now) key.due += period * ((now - key.due) / period + 1);  // skip missed ticks
     owner_.shared_kernel()->timers().add(key, &owner_);
   }

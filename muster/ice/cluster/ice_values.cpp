@@ -110,11 +110,11 @@ bool skip_proxy(reader& from) {
   const bool has_name = !from.string().empty();
   const bool has_category = !from.string().empty();
   if (!has_name) {
-    if (has_category) from.set_failed();
+    if (has_category) from.set_failed("an Ice proxy is malformed");
     return false;
   }
   const std::size_t facet_count = from.count(/*item_bytes_min=*/1);
-  if (facet_count > 1) from.set_failed();
+  if (facet_count > 1) from.set_failed("an Ice proxy is malformed");
   if (facet_count == 1) static_cast<void>(from.string());
   static_cast<void>(from.u8());
   static_cast<void>(from.boolean());
@@ -126,7 +126,7 @@ bool skip_proxy(reader& from) {
     static_cast<void>(from.u16());
     const std::uint32_t size = from.u32();
     if (size < encapsulation_bytes_min) {
-      from.set_failed();
+      from.set_failed("an Ice proxy is malformed");
     } else {
       static_cast<void>(from.raw(size - sizeof(size)));
     }
@@ -141,11 +141,13 @@ void read_with_ice(reader& from, byte_view content, Read&& read) {
   if (from.failed()) return;
   try {
     const auto stream = from.streams() == nullptr ? nullptr : from.streams()->make_stream(content);
-    if (stream == nullptr) return from.set_failed();
+    if (stream == nullptr) {
+      return from.set_failed("a proxy or a Slice class cannot be read without an Ice communicator");
+    }
     read(*stream);
   } catch (...) {
     // Thrown by Ice, by `instance_counter`, by an instance's own code, or by an allocation.
-    from.set_failed();
+    from.set_failed_by_exception();
   }
 }
 
@@ -160,7 +162,7 @@ void write_with_ice(writer& into, const void* value, ice_write_function write) {
     const auto [begin, end] = stream.finished();
     into.raw({begin, static_cast<std::size_t>(end - begin)});
   } catch (...) {
-    into.set_failed();
+    into.set_failed("Ice could not write a Slice value");
   }
 }
 
@@ -170,7 +172,7 @@ void read_proxy(reader& from, void* value, ice_read_function read) {
   const byte_view content = input.first(input.size() - from.rest().size());
   read_with_ice(from, content, [&](Ice::InputStream& stream) {
     read(stream, value);
-    if (stream.pos() != content.size()) from.set_failed();
+    if (stream.pos() != content.size()) from.set_failed("an Ice proxy is malformed");
   });
 }
 
@@ -200,7 +202,7 @@ void read_graph(reader& from, void* value, ice_read_function read) {
   if (from.failed() || !has_unknown_class) return;
   // The unknown classes may come from a newer version of the program. So read again, and let Ice skip their slices.
   // While Ice skips, `counter` cannot limit the recursion through instances without a type name. Check those first.
-  if (count_nameless_instances(content) > instances_max) return from.set_failed();
+  if (count_nameless_instances(content) > instances_max) return from.set_failed("a Slice value has too many instances");
   counter->restart();
   read_with_ice(from, content, read_all);
 }

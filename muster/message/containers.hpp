@@ -1,0 +1,118 @@
+#pragma once
+
+#include <concepts>
+#include <cstddef>
+#include <type_traits>
+#include <utility>
+
+#include "muster/actor/message_name.hpp"
+#include "muster/message/members.hpp"
+
+/// Recognises containers. A container is sent as its items, so these traits also find the types that look like a
+/// container, but hold more than their items.
+namespace muster::message {
+
+template <typename T>
+concept container = requires(const T& value) {
+  typename T::value_type;
+  value.begin();
+  value.end();
+  { value.size() } -> std::convertible_to<std::size_t>;
+};
+template <typename T>
+concept sequence_container = container<T> && requires(T& value, typename T::value_type&& item) {
+  value.push_back(std::move(item));
+};
+template <typename T>
+concept set_container = container<T> && std::same_as<typename T::key_type, typename T::value_type> &&
+    requires(T& value, typename T::value_type&& item) {
+  value.insert(std::move(item));
+};
+template <typename T>
+concept map_container = container<T> && requires(T& value, typename T::key_type&& key, typename T::mapped_type&& item) {
+  value.emplace(std::move(key), std::move(item));
+};
+template <typename T>
+concept fillable_container = sequence_container<T> || set_container<T> || map_container<T>;
+
+template <typename T>
+inline constexpr bool is_library_class =
+    actor_kernel::compiler_name<T>().starts_with("std::") || actor_kernel::compiler_name<T>().starts_with("boost::");
+
+/// A container that overwrites its oldest item when it is full, such as `boost::circular_buffer`.
+template <typename T>
+concept ring_buffer = sequence_container<T> && requires(T& value) {
+  value.set_capacity(value.capacity());
+};
+
+/// A function pointer or a `std::function`. Its default value cannot be called.
+template <typename Function>
+concept nullable_function = !std::is_empty_v<Function> && std::constructible_from<bool, Function> &&
+                            std::convertible_to<std::nullptr_t, Function>;
+
+/// A container that is unusable when it is default-constructed, because it lacks a capacity, a comparator or a hash
+/// function. None of these is sent, so the receiver can get them only from a member's default initialiser. A
+/// program's own class may set them in its constructor.
+template <typename T>
+concept needs_initialiser = (ring_buffer<T> || nullable_function<typename T::key_compare> ||
+                             nullable_function<typename T::hasher> ||
+                             nullable_function<typename T::key_equal>)&&is_library_class<T>;
+
+template <typename T>
+concept has_stateful_comparator =
+    !std::is_empty_v<typename T::key_compare> && requires(const T& value, const typename T::key_type& key) {
+  value.upper_bound(key);
+};
+
+/// True if inserting into this set or map would call a null function.
+template <typename T>
+[[nodiscard]] bool has_null_function(const T& value) {
+  bool is_null = false;
+  if constexpr (requires {
+                  { value.key_comp() } -> nullable_function;
+                })
+    is_null = !value.key_comp();
+  if constexpr (requires {
+                  { value.hash_function() } -> nullable_function;
+                })
+    is_null = !value.hash_function();
+  if constexpr (requires {
+                  { value.key_eq() } -> nullable_function;
+                })
+    is_null = is_null || !value.key_eq();
+  return is_null;
+}
+
+namespace containers_detail {
+
+template <typename Member, typename Class>
+std::type_identity<Class> declaring_class(Member Class::*);
+/// T itself, or the base class from which it inherits `size`.
+template <typename T>
+using container_base = typename decltype(declaring_class(&T::size))::type;
+
+template <typename T>
+concept extends_library_container =
+    !std::same_as<container_base<T>, T> && is_library_class<container_base<T>> && !is_library_class<T>;
+
+template <typename T, std::size_t... Indices>
+[[nodiscard]] consteval bool has_members_beside_container(std::index_sequence<Indices...> /*members*/) {
+  return sizeof...(Indices) > 1 && (fillable_container<member_type<Indices, T>> || ...);
+}
+
+}  // namespace containers_detail
+
+/// True if the type shows that its items are not its whole value.
+template <fillable_container T>
+[[nodiscard]] consteval bool holds_more_than_items() {
+  if constexpr (containers_detail::extends_library_container<T>) {
+    return sizeof(T) > sizeof(containers_detail::container_base<T>) + (std::is_polymorphic_v<T> ? sizeof(void*) : 0);
+  } else if constexpr (plain_aggregate<T>) {
+    return containers_detail::has_members_beside_container<T>(std::make_index_sequence<member_count<T>>{});
+  } else {
+    // The items of a JSON value are JSON values. Iterating over it yields neither its scalar nor its keys.
+    return std::same_as<typename T::value_type, T>;
+  }
+}
+
+}  // namespace muster::message
