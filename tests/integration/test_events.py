@@ -1,6 +1,7 @@
 """A replica's event log, which records who changed what, and the command `muster events`, which prints it."""
 
 import json
+import os
 import subprocess
 import unittest
 from datetime import UTC, datetime, timedelta
@@ -23,7 +24,7 @@ def run_events(*arguments: str) -> subprocess.CompletedProcess:
 
 
 def events(replica: Replica, *options: str) -> list[dict[str, Any]]:
-    """Leaves out those about machines, which no request causes."""
+    """Returns the replica's events, except those about machines, which no request causes."""
     result = run_events(replica.database, "--json", *options)
     assert result.returncode == 0, result.stderr
     return [one for one in map(json.loads, result.stdout.splitlines()) if not one["event"].startswith("machine_")]
@@ -31,6 +32,10 @@ def events(replica: Replica, *options: str) -> list[dict[str, Any]]:
 
 def subjects(replica: Replica, *options: str) -> list[str]:
     return [event["subject"] for event in events(replica, *options)]
+
+
+def event_line(year: int, subject: str) -> str:
+    return f'{{"time":"{year}-01-01T00:00:00.000Z","event":"add_object","subject":"{subject}"}}\n'
 
 
 def local_address(proxy: Ice.ObjectPrx) -> str:
@@ -176,6 +181,41 @@ class EventLogTest(NodeTest):
         for since in ("2020-02-29T10:30:01", "1h"):
             self.assertEqual(subjects(master, "--since", since), ["new"], since)
         self.assertIn("damaged line", run_events(master.database).stderr)
+
+    def test_since_misses_no_event_of_a_large_log_after_the_clock_stepped_back(self) -> None:
+        master = self.grid.add("Master").start()
+        old = event_line(2020, "old" * 100) * 4000
+        Path(master.database, "events-1.log").write_text(old + event_line(2022, "a") + old * 16)
+        Path(master.database, "events-2.log").write_text(old + '{"time":"20\n' + old + event_line(2022, "b") + old)
+        for _ in ("without an index", "with an index"):
+            local = run_events(master.database, "--json", "--since", "2021-01-01")
+            self.assertEqual(local.stdout, event_line(2022, "a") + event_line(2022, "b"))
+            self.assertEqual(local.stderr.count("damaged line"), 1)
+        remote = run_events("--locator", self.grid.locator, "--json", "--since", "2021-01-01")
+        self.assertEqual(remote.stdout, local.stdout, remote.stderr)
+
+    def test_since_misses_no_event_of_a_file_that_was_truncated_and_has_grown_again(self) -> None:
+        file = Path(self.grid.directory, "events-1.log")
+        for year, count in ((2020, 0), (2022, 1000)):
+            file.write_text(event_line(2020, "first") + event_line(year, "x" * 1000) * 1000)
+            self.assertEqual(run_events(str(file.parent), "--since", "2021-01-01").stdout.count("\n"), count)
+
+    def test_since_does_not_read_the_whole_log(self) -> None:
+        master = self.grid.add("Master").start()
+        try:
+            os.setxattr(master.database, "user.test", b"")
+        except OSError:
+            self.skipTest("the file system has no extended attributes")
+        for added in [self.admin.addObjectWithTypeAsync(self.proxy(f"{number:01000}"), "::T") for number in range(600)]:
+            added.result()
+        master.stop()
+        # This damage is in a block that the replica has indexed. Only a command that reads the block can warn of it.
+        with Path(master.database, "events-1.log").open("r+b") as file:
+            file.seek(100_000)
+            file.write(b"\n\n")
+        self.assertIn("damaged line", run_events(master.database).stderr)
+        result = run_events(master.database, "--since", "2999-01-01")
+        self.assertEqual((result.returncode, result.stdout, result.stderr), (0, "", ""))
 
     def test_a_full_disk_or_a_deleted_file_stops_neither_changes_nor_later_events(self) -> None:
         master = self.grid.add("Master").start()

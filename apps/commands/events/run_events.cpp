@@ -13,6 +13,7 @@
 #include "muster/base/log_line.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/audit_log.hpp"
+#include "muster/grid/replication/store/event_index.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {
@@ -80,6 +81,7 @@ int print_events(const config::events_command_line& options) {
     if (files.take_missed_files() != 0) print_warning(events_program, event_gap_warning);
     if (const auto& text = *json_line) {
       print_stored_event(*text, options);
+      if (os::is_event_before(*text, options.since_time)) files.skip_before(options.since_time);
     } else if (!options.follows || !operate::pause_while_read(follow_interval)) {
       return 0;
     }

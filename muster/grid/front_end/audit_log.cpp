@@ -7,6 +7,7 @@
 #include "muster/config/number_text.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
+#include "muster/grid/replication/store/event_index.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::audit {
@@ -35,8 +36,11 @@ void append_member(std::string& line, std::string_view name, std::uint64_t numbe
 
 }  // namespace
 
-result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor) {
+result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor,
+                                        std::string_view since) {
   constexpr std::size_t page_lines_max = 2000;
+  // Skipping is slow in files that have no index, and other requests wait meanwhile.
+  const auto skip_deadline = os::now() + std::chrono::milliseconds{50};
   os::event_file_reader files{directory};
   if (cursor == "recent") {
     files.seek_from_end(std::uint64_t{256} << 10U);
@@ -47,11 +51,17 @@ result<api::event_page> read_event_page(const std::filesystem::path& directory, 
     files.seek(static_cast<std::uint64_t>(file), static_cast<std::uint64_t>(offset));
   }
   api::event_page page;
-  while (!page.is_at_end && page.lines.size() < page_lines_max) {
+  while (page.lines.size() < page_lines_max) {
     auto line = files.next_line();
     if (!line) return fail(std::move(line).error());
     page.is_at_end = !line->has_value();
-    if (*line) page.lines.push_back(std::move(**line));
+    if (page.is_at_end) break;
+    if (os::is_event_before(**line, since)) {
+      files.skip_before(since);
+      if (os::now() >= skip_deadline) break;
+    } else {
+      page.lines.push_back(std::move(**line));
+    }
   }
   const auto [file, offset] = files.position();
   page.cursor = fmt::format("{}:{}", file, offset);

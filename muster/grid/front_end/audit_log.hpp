@@ -13,8 +13,10 @@
 
 namespace muster::audit {
 
-/// See `api::backend::read_events`.
-[[nodiscard]] result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor);
+/// Implements `api::backend::read_events`. Skips the events before `since`, but returns each line whose time it cannot
+/// tell. A page can be empty although it is not the last one.
+[[nodiscard]] result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor,
+                                                      std::string_view since = {});
 
 /// Writes a replica's event log, one JSON object per line (docs/reference/formats.md). If records cannot be written,
 /// they are counted and dropped, and the replica continues. Only the replica's strand uses this object.

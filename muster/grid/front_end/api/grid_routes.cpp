@@ -166,7 +166,7 @@ void list_events(const call& asked) {
     // This replica has admitted the caller.
     return asked.replica.pass_on({.granted = right::read}, {"GET", target}, asked.done);
   }
-  const auto page = asked.replica.read_events(asked.parameter("cursor"));
+  const auto page = asked.replica.read_events(asked.parameter("cursor"), asked.parameter("since"));
   if (!page) return asked.refuse(page.error());
   json::array events;
   for (const auto& line : page->lines) {

@@ -42,7 +42,7 @@ struct backend {
   std::shared_ptr<registry::administration> administration;
   std::function<std::int64_t()> wall_clock_ms;
   /// An empty cursor means the oldest event, and `recent` about the last thousand.
-  std::function<result<event_page>(std::string_view cursor)> read_events;
+  std::function<result<event_page>(std::string_view cursor, std::string_view since)> read_events;
   const metrics::registry_metrics& metrics;
   std::function<void()> on_backup_saved{[] {}};
   forwarder pass_on{};  ///< to the `replica_named_by` a request

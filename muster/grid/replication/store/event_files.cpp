@@ -10,6 +10,8 @@
 #include <set>
 #include <system_error>
 
+#include "muster/grid/replication/store/event_index.hpp"
+
 namespace muster::os {
 namespace {
 
@@ -45,7 +47,15 @@ result<void> event_file_writer::append(std::string_view lines) {
   if (!has_room()) {
     if (auto opened = open_newest(); !opened) return opened;
   }
-  return write(lines);
+  return write(lines).map([&] { index_appended(lines.size()); });
+}
+
+void event_file_writer::index_appended(std::size_t byte_count) {
+  unindexed_bytes_ += byte_count;
+  if (unindexed_bytes_ < event_index::block_bytes_min) return;
+  std::ifstream file{path_};
+  // A file that has no index yet is indexed in small steps, because the replica waits meanwhile.
+  event_index{path_, file}.extend(4 * std::exchange(unindexed_bytes_, 0));
 }
 
 // False if no file is open, if the open file is full, or if an operator has deleted it (it then has no hard links).
@@ -118,6 +128,16 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     if (file_number_ != 0) missed_files_ += *next - file_number_ - (next_file ? 1U : 0U);
     use_file(*next, std::move(next_file));
   }
+}
+
+void event_file_reader::skip_before(std::string_view since) {
+  constexpr std::uint64_t step_bytes_max = std::uint64_t{64} << 20U;
+  const auto start = position().second;
+  event_index index{directory_ / event_file_name(file_number_), file_};
+  index.extend(step_bytes_max);
+  const auto offset = index.skip_before(since, start, step_bytes_max);
+  file_.clear();
+  file_.seekg(static_cast<std::streamoff>(offset));
 }
 
 std::pair<std::uint64_t, std::uint64_t> event_file_reader::position() {

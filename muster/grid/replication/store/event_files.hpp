@@ -32,12 +32,14 @@ class event_file_writer {
   [[nodiscard]] bool has_room() const;
   [[nodiscard]] result<void> open_newest();
   [[nodiscard]] result<void> write(std::string_view text);
+  void index_appended(std::size_t byte_count);
 
   std::filesystem::path directory_;
   std::uint64_t file_bytes_max_;
   std::filesystem::path path_;
   std::uint64_t file_number_{0};
   file_descriptor file_;
+  std::uint64_t unindexed_bytes_{0};
 };
 
 /// Checks that `directory` is a replica's database directory, which is where the event files are kept. Fails with
@@ -52,6 +54,9 @@ class event_file_reader {
   /// Returns the next complete line, or nothing at the current end of the log. A later call returns the lines that
   /// were added since. If an operator has emptied the file or the directory, the reader starts over with the new lines.
   [[nodiscard]] result<std::optional<std::string>> next_line();
+  /// Skips events with a time before `since`, up to the next other line or the end of the open file. The work of one
+  /// call is bounded, so it may stop earlier. Call it after `next_line` has returned an event before `since`.
+  void skip_before(std::string_view since);
   /// Where the next line begins, as a file's number and an offset.
   [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> position();
   /// Makes a new reader continue at another one's `position`.
