@@ -166,6 +166,11 @@ class hocon_reader {
       }
       if (!name.empty()) name.push_back('.');
       name += part;
+      if (name.size() > bounds_.name_bytes_max) {
+        return refuse(start, fmt::format("this name is longer than the limit of {} bytes, which includes the names of "
+                                         "the enclosing objects",
+                                         bounds_.name_bytes_max));
+      }
       if (cursor_.peek() != '.') break;
       cursor_.skip();
     }
