@@ -5,9 +5,9 @@
 
 #include "muster/base/bytes.hpp"
 
-/// The Ice object `node` (slice/Muster/Cluster.ice), as any Ice client sees it: `deliver`, and the four operations of
-/// every object, with which people probe a node. The source is the chapter "The Ice Protocol" of Ice's manual. Internal
-/// to this folder.
+/// Implements the Ice object `node` (slice/Muster/Cluster.ice) without the Ice runtime. It has `deliver` and the four
+/// operations of every Ice object, such as `ice_ping`. See the chapter "The Ice Protocol" of Ice's manual. Internal to
+/// this directory.
 namespace muster::net {
 
 enum class request_form : std::uint8_t { single, batch };

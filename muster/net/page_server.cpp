@@ -90,7 +90,7 @@ void page_server::advance(std::uint64_t number) {
   const auto found = exchanges_.find(number);
   if (found == exchanges_.end()) return;
   auto& [socket, request, response, written_bytes] = found->second;
-  // After the answer it reads on until the caller closes, because unread input would reset the connection.
+  // After responding, keep reading until the client closes. Closing with unread input would reset the connection.
   if (written_bytes < response.size()) {
     const std::string_view rest = std::string_view{response}.substr(written_bytes);
     const auto size = ::send(socket.get(), rest.data(), rest.size(), MSG_NOSIGNAL);

@@ -20,19 +20,19 @@ struct http_page {
 
   status outcome{status::ok};
   std::string body{};
-  std::string_view content_type{"text/plain; charset=utf-8"};  ///< a literal
+  std::string_view content_type{"text/plain; charset=utf-8"};  ///< must be a string literal
 };
 
 /// Answers `GET` and `HEAD` for a few fixed paths, on a thread of its own. It reads only a request's first line, and
 /// closes each connection after one answer. That is all that probes and Prometheus need.
 class page_server {
  public:
-  /// A further connection ends the oldest one, so callers that hang cannot keep a probe out.
+  /// At this limit, a new connection closes the oldest one, so that hung clients cannot lock out a probe.
   static constexpr std::size_t connections_max = 32;
   static constexpr std::size_t request_bytes_max = std::size_t{16} * 1024;
   static constexpr std::chrono::seconds connection_timeout{10};
 
-  /// By path. The functions run on the server's thread.
+  /// Maps each path to the function that generates its page. The functions run on the server's thread.
   using page_map = std::map<std::string, std::function<http_page()>, std::less<>>;
 
   /// Opens the port at `address`: "HOST:PORT", "[IPv6]:PORT" or "*:PORT". Fails with `invalid_argument`, or with
@@ -40,7 +40,7 @@ class page_server {
   [[nodiscard]] static result<std::unique_ptr<page_server>> open(std::string_view address);
   page_server(const page_server&) = delete;
   page_server& operator=(const page_server&) = delete;
-  /// Waits for a page that is being made.
+  /// Blocks until any running page function has returned.
   ~page_server() { loop_.stop(); }
 
   [[nodiscard]] int port() const;

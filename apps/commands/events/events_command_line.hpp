@@ -31,7 +31,7 @@ struct events_command_line {
 /// argument.
 [[nodiscard]] result<events_command_line> parse_events_command_line(std::span<const std::string> arguments);
 
-/// Declares `muster events`. Reading it fills `line`.
+/// Declares `muster events`. Parsing the arguments with `verb` then fills `line`.
 void declare_events(verb_parser& verb, events_command_line& line);
 
 }  // namespace muster::config

@@ -11,7 +11,7 @@
 namespace muster::apps {
 namespace {
 
-/// A request to a silent replica holds up the events of the others.
+/// The delay before an unreadable log is tried again. It is long, because each attempt can hold up the other logs.
 constexpr std::chrono::seconds unread_log_retry_delay{10};
 constexpr std::time_t duplicate_window_s = 30;
 
@@ -82,7 +82,7 @@ result<grid_events::replica_log*> grid_events::find_earliest() {
   for (auto& log : logs_) {
     if (const auto fetched = fetch(log); !fetched) {
       const bool had_failed = std::exchange(log.retry_at, os::now() + unread_log_retry_delay).has_value();
-      // This cheap request tells whether only that log is out of reach.
+      // This cheap request tells whether the grid still answers, so that only this log is unreachable.
       if (logs_.size() == 1 || !registry_.call("GET", {"counters"})) return fail(fetched.error());
       if (!had_failed) warn_of_unread(log.replica, fetched.error().message);
       log.is_at_end = true;

@@ -23,7 +23,7 @@ class grid_events {
  public:
   using warning_sink = std::function<void(std::string_view)>;
 
-  /// Begins with only the log of the replica that answers.
+  /// By default, reads only the log of the replica that `registry` is connected to.
   grid_events(const operate::api_client& registry, std::string since, warning_sink warn);
 
   /// Reads the logs of all replicas instead. Call it before `next`.
@@ -35,7 +35,7 @@ class grid_events {
  private:
   struct replica_log {
     std::string replica{};
-    operate::pairs place{};  ///< the parameters that lead a request there
+    operate::pairs place{};  ///< the query parameters that route a request to this replica
     std::string cursor{};
     std::deque<boost::json::value> unread{};
     bool is_at_end{false};
@@ -49,7 +49,7 @@ class grid_events {
 
   /// The log with the earliest unread event; null at the end of all logs.
   [[nodiscard]] result<replica_log*> find_earliest();
-  /// Every replica records what it sees of machines and servers. Whether another log has just shown the same.
+  /// Whether this event was just shown from another log. Every replica records the events of machines and servers.
   [[nodiscard]] bool is_duplicate(const boost::json::value& record, const replica_log& log);
   [[nodiscard]] result<void> fetch(replica_log& log);
   void warn_of_unread(const std::string& replica, const std::string& cause) const;

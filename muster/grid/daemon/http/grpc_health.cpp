@@ -13,7 +13,7 @@
 namespace muster::os {
 namespace {
 
-/// A message follows one byte that says whether it is compressed, and four with its length, the highest first.
+/// Each gRPC message has a prefix: a one-byte compression flag, and the length in four big-endian bytes.
 constexpr std::size_t grpc_prefix_bytes = 5;
 
 // A field of Protocol Buffers begins with a varint: its number, and in the lowest three bits one of these types.

@@ -5,7 +5,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/http/port_checker.hpp"
 
-// gRPC's health protocol: the call grpc.health.v1.Health/Check, as a request of HTTP/2.
+// gRPC's health protocol: the call grpc.health.v1.Health/Check, as an HTTP/2 request.
 namespace muster::os {
 
 /// Turns `check` into a call that asks for this service. An empty name stands for the whole server.

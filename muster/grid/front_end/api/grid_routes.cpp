@@ -46,8 +46,8 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
   return out;
 }
 
-/// Leaves the replica's strand, which must not wait while a long answer is written.
-void answer_at_door(const call& asked, std::function<json::value()> make) {
+/// Builds and sends the answer on the front end's strand, so that a long answer does not block the replica's strand.
+void answer_on_front_end(const call& asked, std::function<json::value()> make) {
   if (asked.replica.strand.post([asked, make = std::move(make)] { asked.answer(make()); })) return;
   asked.refuse({errc::unavailable, "the replica is shutting down"});
 }
@@ -112,7 +112,7 @@ void get_status(const call& asked) {
                       {"rollouts", rollouts_of(asked)}};
   with_replicas(asked, [asked, status = std::move(status)](json::array replicas) mutable {
     status["replicas"] = std::move(replicas);
-    answer_at_door(asked, [status = std::move(status)] { return status; });
+    answer_on_front_end(asked, [status = std::move(status)] { return status; });
   });
 }
 
@@ -163,7 +163,7 @@ void list_events(const call& asked) {
     const auto target =
         fmt::format("/api/v1/events?replica={}&since={}&cursor={}", percent_encode(name),
                     percent_encode(asked.parameter("since")), percent_encode(asked.parameter("cursor")));
-    // This replica has admitted the caller.
+    // This replica has already checked the caller's rights.
     return asked.replica.pass_on({.granted = right::read}, {"GET", target}, asked.done);
   }
   const auto page = asked.replica.read_events(asked.parameter("cursor"), asked.parameter("since"));
@@ -188,7 +188,7 @@ void list_sessions(const call& asked) {
     if (!sessions.check_lock(session::session_id{})) {
       for (const auto& info : all) holder = sessions.check_lock(info.id) ? info.id : holder;
     }
-    answer_at_door(asked, [all, holder, now = sessions.strand().now()] {
+    answer_on_front_end(asked, [all, holder, now = sessions.strand().now()] {
       json::array out;
       for (const auto& info : all) {
         out.emplace_back(json::object{{"id", info.id.value()},

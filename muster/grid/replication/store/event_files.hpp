@@ -61,7 +61,7 @@ class event_file_reader {
   [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> position();
   /// Makes a new reader continue at another one's `position`.
   void seek(std::uint64_t file_number, std::uint64_t offset);
-  /// Makes a new reader begin about so many bytes before the end, perhaps within a line.
+  /// Makes a new reader begin about `byte_count` bytes before the end, perhaps within a line.
   void seek_from_end(std::uint64_t byte_count);
   /// How many files this reader has missed since the last call, because they were deleted before it reached them.
   [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
