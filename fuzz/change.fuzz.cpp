@@ -2,6 +2,7 @@
 // and each replica reads them from its disk. Any input that decodes must survive a round trip, and must be safe to
 // apply to a catalog.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
+#include "muster/grid/registry/backup.hpp"
+#include "muster/grid/registry/catalog_machine.hpp"
 
 namespace fuzz_change {
 namespace {
@@ -54,9 +57,26 @@ void read_row(std::uint8_t table, byte_view content) {
   MUSTER_INVARIANT(!cursor.next().has_value(), "the loaded state has only one row");
 }
 
+void read_snapshot_chunk(byte_view content) {
+  muster::registry::catalog_machine machine;
+  std::vector<muster::replication::row_write> rows;
+  if (const auto sink = machine.begin_install(); sink->add(content, rows)) (void)sink->finish();
+}
+
+void read_backup_stream(byte_view content) {
+  const auto next_piece = [&]() -> muster::result<bytes> {
+    const byte_view piece = content.first(std::min<std::size_t>(content.size(), 7));
+    content = content.subspan(piece.size());
+    return bytes{piece.begin(), piece.end()};
+  };
+  (void)muster::registry::read_row_stream(next_piece, [](auto&&...) { return muster::result<void>{}; });
+}
+
 void run(const std::uint8_t* data, std::size_t size) {
   const byte_view content{data, size};
   read_change(content);
+  read_snapshot_chunk(content);
+  read_backup_stream(content);
   if (!content.empty()) read_row(/*table=*/content.front(), content.subspan(1));
 }
 

@@ -1,5 +1,5 @@
-// Fuzzes cluster frames, and the membership, gossip and actor messages in them. Any input that decodes must survive a
-// round trip.
+// Fuzzes cluster frames, the membership, gossip and actor messages in them, and the notices and records of links. Any
+// message that decodes must survive a round trip.
 //
 // The first byte of the input selects the decoder.
 
@@ -10,8 +10,14 @@
 #include "muster/base/invariant.hpp"
 #include "muster/cluster/actor_messages.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/inbound_codecs.hpp"
+#include "muster/cluster/link_greeting.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/old_requests.hpp"
+#include "muster/cluster/request_heading.hpp"
 #include "muster/cluster/roles.hpp"
 #include "muster/gossip/message_codec.hpp"
+#include "muster/links/pace.hpp"
 #include "muster/membership/message_codec.hpp"
 
 namespace fuzz_cluster_message {
@@ -50,6 +56,19 @@ void read_roles(byte_view content) {
   MUSTER_INVARIANT(cluster::unpack_roles(cluster::pack_roles(decoded)) == decoded, "a round trip gives the same value");
 }
 
+void read_link_content(byte_view content) {
+  static const auto sender =
+      std::make_shared<const muster::actor_node>(muster::actor_node{"B", muster::node_incarnation{1}});
+  (void)cluster::decode_link_greeting(content);
+  (void)cluster::decode_record(content, sender, {"A", muster::node_incarnation{1}},
+                               muster::instant{std::chrono::hours{1}});
+  (void)cluster::asks_named_in(content, *sender);
+  (void)cluster::link_notice::decode_late_failure(content);
+  (void)muster::links::decode_progress(content);
+  muster::byte_reader address{content};
+  (void)cluster::read_address(address);
+}
+
 void read_frame(byte_view content) {
   const auto decoded = cluster::decode_frame(content);
   if (!decoded) return;
@@ -69,7 +88,9 @@ void read_frame(byte_view content) {
 void run(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return;
   const byte_view content{data + 1, size - 1};
-  read_roles(content);  // runs for every input, whatever its first byte
+  // These two run for every input, whatever its first byte.
+  read_roles(content);
+  read_link_content(content);
   switch (data[0] % 4) {
     case 0: read_frame(content); break;
     case 1: read_membership(content); break;

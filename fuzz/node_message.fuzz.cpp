@@ -1,4 +1,5 @@
-// Fuzzes the messages between node daemons and registry replicas, in both directions.
+// Fuzzes the messages between node daemons and registry replicas, in both directions. Also fuzzes the inspection
+// requests and the endpoints that replicas send to each other.
 
 #include <cstddef>
 #include <cstdint>
@@ -6,6 +7,7 @@
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
+#include "muster/grid/registry/replica_endpoints.hpp"
 
 namespace fuzz_node_message {
 namespace {
@@ -23,6 +25,8 @@ void check_round_trip(muster::byte_view input, Decode decode) {
 void run(const std::uint8_t* data, std::size_t size) {
   check_round_trip({data, size}, muster::node_protocol::decode_to_replica);
   check_round_trip({data, size}, muster::node_protocol::decode_to_node);
+  (void)muster::node_protocol::decode_inspection({data, size});
+  (void)muster::registry::decode_replica_endpoints({data, size});
 }
 
 const fuzz::target registered{"node_message", run};

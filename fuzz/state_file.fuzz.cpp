@@ -1,4 +1,4 @@
-// Fuzzes the envelope of state files, and the node's records in it.
+// Fuzzes the envelope of state files, and the records that nodes, agents and replicas store in it.
 
 #include <cstddef>
 #include <cstdint>
@@ -6,8 +6,13 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
+#include "muster/grid/local_locator/answer_table.hpp"
 #include "muster/grid/node/protocol/envelope.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
+#include "muster/grid/services/agents/messages.hpp"
+#include "muster/grid/services/agents/roster.hpp"
+#include "muster/grid/trust/machine_book.hpp"
+#include "muster/grid/trust/revocations.hpp"
 
 namespace fuzz_state_file {
 namespace {
@@ -22,7 +27,13 @@ void run(const std::uint8_t* data, std::size_t size) {
     std::ignore = muster::node_protocol::decode_known_grid(file);
     std::ignore = muster::node_protocol::decode_stored_plans(file);
     std::ignore = muster::node_protocol::decode_running_server(file);
+    if (const auto opened = envelope::open(file)) std::ignore = muster::local_locator::answer_table{*opened}.encode();
   }
+  constexpr std::int64_t now_ms = 1'800'000'000'000;
+  std::ignore = muster::agents::decode_stored_knowledge(input);
+  std::ignore = muster::agents::roster{/*forget_after=*/std::chrono::hours{1}, input, now_ms}.encode(now_ms);
+  std::ignore = muster::trust::machine_book{input}.encode();
+  std::ignore = muster::trust::decode_revocations(input);
 }
 
 const fuzz::target registered{"state_file", run};

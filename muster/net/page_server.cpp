@@ -103,7 +103,9 @@ void page_server::advance(std::uint64_t number) {
     if (size == 0 || (size < 0 && errno != EAGAIN)) return close(number);
     if (size > 0 && response.empty()) {
       request.append(buffer.data(), static_cast<std::size_t>(size));
-      if (request.find('\n') != std::string::npos || request.size() > request_bytes_max) response = respond(request);
+      if (request.find('\n') != std::string::npos || request.size() > request_bytes_max) {
+        response = respond(pages_, request);
+      }
     }
   }
   loop_.when_ready(socket.get(), written_bytes < response.size() ? readiness::writable : readiness::readable,
@@ -114,19 +116,19 @@ void page_server::close(std::uint64_t number) {
   if (const auto closed = exchanges_.extract(number)) loop_.forget(closed.mapped().socket.get());
 }
 
-std::string page_server::respond(std::string_view request) const {
+std::string page_server::respond(const page_map& pages, std::string_view request) {
   std::string_view line = request.substr(0, request.find('\n'));
   const std::string_view method = take_word(line);
   const std::string_view target = take_word(line);
-  const auto found = pages_.find(target.substr(0, target.find('?')));
+  const auto found = pages.find(target.substr(0, target.find('?')));
   http_page page;
   if (!line.starts_with("HTTP/1.")) {
     page = {http_page::status::bad_request, "This port speaks only HTTP/1, without TLS.\n"};
   } else if (method != "GET" && method != "HEAD") {
     page = {http_page::status::method_not_allowed, "This port takes only GET and HEAD.\n"};
-  } else if (found == pages_.end()) {
+  } else if (found == pages.end()) {
     page = {http_page::status::not_found, "There is no such page. These exist:\n"};
-    for (const auto& [path, make] : pages_) page.body += path + '\n';
+    for (const auto& [path, make] : pages) page.body += path + '\n';
   } else {
     page = found->second();
   }

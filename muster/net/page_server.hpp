@@ -46,6 +46,8 @@ class page_server {
   [[nodiscard]] int port() const;
   /// Begins to answer. Call it once.
   void serve(page_map pages);
+  /// Returns the whole HTTP response to `request`, which may be any bytes.
+  [[nodiscard]] static std::string respond(const page_map& pages, std::string_view request);
 
  private:
   struct exchange {
@@ -61,7 +63,6 @@ class page_server {
   void accept();
   void advance(std::uint64_t number);
   void close(std::uint64_t number);
-  [[nodiscard]] std::string respond(std::string_view request) const;
 
   const os::file_descriptor listening_;
   page_map pages_;

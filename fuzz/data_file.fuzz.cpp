@@ -1,0 +1,88 @@
+// Fuzzes the parsers that open their files themselves. The first byte selects the parser, and the rest is the file.
+
+#include <sys/xattr.h>
+
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include "fuzz/target.hpp"
+#include "muster/base/invariant.hpp"
+#include "muster/grid/agent/grid_notes.hpp"
+#include "muster/grid/ice/move/import_notes.hpp"
+#include "muster/grid/ice/move/server_repairs.hpp"
+#include "muster/grid/node/processes/file_chunks.hpp"
+#include "muster/grid/node/processes/process_records.hpp"
+#include "muster/grid/node/processes/start_records.hpp"
+#include "muster/grid/replication/store/event_files.hpp"
+#include "muster/grid/replication/store/event_index.hpp"
+#include "muster/grid/replication/store/undecided_tails.hpp"
+#include "tests/support/event_recorder.hpp"
+#include "tests/support/scratch_directory.hpp"
+
+namespace fuzz_data_file {
+namespace {
+
+using namespace muster;
+using std::filesystem::path;
+
+path write_file(const path& file, byte_view content) {
+  std::ofstream{file, std::ios::binary} << std::string{content.begin(), content.end()};
+  return file;
+}
+
+void read_notes(const path& directory, byte_view content) {
+  tests::event_recorder log;
+  const bytes sealed = envelope::seal(uuid{}, content);
+  for (const byte_view file : {content, byte_view{sealed}}) {
+    write_file(directory / "icegrid-import", file);
+    (void)ice::import_notes::load(directory);
+    write_file(directory / "icegrid-repairs", file);
+    (void)ice::server_repairs::load(directory, log);
+    (void)agent_runtime::grid_notes::load({write_file(directory / "grid", file), envelope::bare_form::text}, log);
+  }
+}
+
+void read_records(const path& directory, byte_view content) {
+  write_file(directory / "server", content);
+  const auto records = os::directory::open_or_make(directory).value();
+  (void)os::start_records{records}.load();
+  (void)os::process_records{records}.read("server");
+  write_file(directory / "undecided-tail", content);
+  (void)os::read_applied(directory / "tail");
+}
+
+void read_output(const path& directory, byte_view content) {
+  const path file = write_file(directory / "output", content);
+  (void)os::read_last_lines(file, /*not_before=*/0);
+  if (const auto start = os::read_chunk(file, {.last_lines = 3})) {
+    (void)os::read_chunk(file, {.from = start->next, .bytes_max = 64});
+  }
+}
+
+void read_events(const path& directory, byte_view content) {
+  const std::string since = "2026-06";
+  const path file = write_file(directory / "events-1.log", content);
+  ::setxattr(file.c_str(), os::event_index::attribute_name, content.data(), content.size(), /*flags=*/0);
+  os::event_file_reader all{directory};
+  os::event_file_reader skipping{directory};
+  while (const auto expected = all.next_line().value()) {
+    if (os::is_event_before(*expected, since)) continue;
+    auto line = skipping.next_line().value();
+    for (; line && os::is_event_before(*line, since); line = skipping.next_line().value()) skipping.skip_before(since);
+    MUSTER_INVARIANT(line == expected, "only old events are skipped");
+  }
+}
+
+void run(const std::uint8_t* data, std::size_t size) {
+  if (size == 0) return;
+  const tests::scratch_directory scratch;
+  constexpr std::array readers{read_notes, read_records, read_output, read_events};
+  readers.at(data[0] % readers.size())(scratch.path(), {data + 1, size - 1});
+}
+
+const fuzz::target registered{"data_file", run};
+
+}  // namespace
+}  // namespace fuzz_data_file
