@@ -43,7 +43,7 @@ result<void> grid_events::include_all_replicas() {
     if (can_name_replicas && (version.empty() || catalog::is_at_least(version, catalog::release_with::merged_events))) {
       logs_.push_back({name, {{"replica", name}}});
     } else {
-      warn_of_unread(name, "until all replicas run 0.7.0, that needs --replica");
+      warn_of_unread(name, "merging logs requires 0.7.0 or later on all replicas; use --replica to read this log");
     }
   }
   return {};

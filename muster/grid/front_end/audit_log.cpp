@@ -90,7 +90,9 @@ void audit_log::append(std::span<const registry::audit_record> records) {
   const bool was_failing = std::exchange(is_failing_, !written);
   if (written) return;
   metrics_.events_lost.add(records.size());
-  if (!was_failing) log_.write(event{severity::error, "event_log_failed"}.with("message", written.error().message));
+  if (was_failing) return;
+  log_.write(event{severity::error, "event_log_failed"}.with(
+      "message", fmt::format("{}; events are lost until the event log can be written again", written.error().message)));
 }
 
 }  // namespace muster::audit

@@ -109,17 +109,20 @@ result<void> read_grpc_health(const port_answer& answer) {
   constexpr std::size_t reason_bytes_max = 200;
   const auto code = config::parse_integer(field_of(answer, "grpc-status"));
   if (!code || *code < 0) {
-    return fail(errc::unavailable, "the answer has the HTTP status {}, and no status of gRPC", answer.status);
+    return fail(errc::unavailable,
+                "the response has HTTP status {} but no gRPC status; check that the port serves gRPC", answer.status);
   }
   if (*code != 0) {
     const auto escaped = field_of(answer, "grpc-message");
     const auto reason = escape_invalid_utf8(percent_decode(escaped).value_or(escaped).substr(0, reason_bytes_max));
-    return fail(errc::unavailable, "the call has failed with {}{}{}",
+    return fail(errc::unavailable, "the gRPC health check failed with {}{}{}",
                 name_in(grpc_code_names, static_cast<std::uint64_t>(*code)), reason.empty() ? "" : ": ", reason);
   }
   const auto status = read_serving_status(answer.body);
-  if (!status) return fail(errc::unavailable, "the answer is not one of gRPC's health protocol");
-  if (*status != serving) return fail(errc::unavailable, "serving status {}", name_in(serving_names, *status));
+  if (!status) return fail(errc::unavailable, "the response is not a valid gRPC health check response");
+  if (*status != serving) {
+    return fail(errc::unavailable, "the gRPC server reports the serving status {}", name_in(serving_names, *status));
+  }
   return {};
 }
 
