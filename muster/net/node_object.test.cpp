@@ -85,5 +85,10 @@ TEST(node_object, ends_the_connection_at_a_malformed_request_or_a_reply) {
   EXPECT_TRUE(ends_connection(reply_returning("")));
 }
 
+TEST(node_object, a_negative_size_is_not_mistaken_for_an_empty_frame) {
+  const ice_call call{.id = 0, .operation = "deliver", .parameters = "\xff" + ice_int(0xffffffff)};
+  EXPECT_TRUE(ends_connection(call.message()));
+}
+
 }  // namespace
 }  // namespace muster::net::testing

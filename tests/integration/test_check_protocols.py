@@ -188,7 +188,7 @@ class GrpcTest(ProtocolTest):
         for response, status, output in (
                 (SERVING, "passing", "success"), (NOT_SERVING, "critical", "NOT_SERVING"),
                 (b"\x12\x02\x08\x02" + SERVING + b"\x18\x02", "passing", ""), (b"", "critical", "UNKNOWN"),
-                (SERVING, "passing", ""), (SERVING + b"\x12\x7f", "critical", "not one of"), (SERVING, "passing", "")):
+                (SERVING, "passing", ""), (SERVING + b"\x12\x7f", "critical", "not a valid"), (SERVING, "passing", "")):
             server.responses[name] = response
             self.expect("one", status, output)
         del server.responses[name]
