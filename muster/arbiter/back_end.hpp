@@ -21,7 +21,8 @@ class back_end {
   virtual ~back_end() = default;
 
   [[nodiscard]] virtual result<stored_record> read() = 0;
-  /// Fails with `conflict` if the record is no longer `current`. Only after `outcome_unknown` may it have written.
+  /// Fails with `conflict` if the record is no longer `current`. A failed call has written nothing, unless the error is
+  /// `outcome_unknown`.
   [[nodiscard]] virtual result<stored_record> replace(const stored_record& current, const std::string& value) = 0;
   /// The `Retry-After` of the latest response, or zero if there was none since this was last called.
   [[nodiscard]] virtual duration take_retry_after() = 0;

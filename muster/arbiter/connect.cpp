@@ -16,7 +16,7 @@
 namespace muster::arbiter {
 namespace {
 
-/// Makes the blocking calls of a `failover` on a thread.
+/// An asynchronous `port` that runs the blocking calls of a `failover` on its own thread.
 class threaded_port final : public port {
  public:
   threaded_port(const options& settings, duration lease, std::vector<std::unique_ptr<http_client>> clients)
@@ -97,7 +97,7 @@ class threaded_port final : public port {
   const duration wait_max_;
   failover failover_;
   call_backoff backoff_;
-  bool has_write_failed_{false};  ///< in the last call
+  bool has_write_failed_{false};  ///< the last call was a write, and it failed
   std::mutex mutex_;              ///< guards `queue_` and `is_stopping_`
   std::condition_variable changed_;
   std::deque<queued_call> queue_;

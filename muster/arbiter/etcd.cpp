@@ -1,5 +1,5 @@
-// The record as a key of etcd, through its JSON gateway. There, keys and values are base64, 64-bit numbers are strings,
-// and fields that are zero, false or empty are left out.
+// Stores the record under one key in etcd, through etcd's JSON gateway. The gateway encodes keys and values as base64
+// and 64-bit numbers as strings. It omits fields that are zero, false or empty.
 
 #include <future>
 #include <system_error>
@@ -21,8 +21,8 @@ namespace json = boost::json;
 
 constexpr unsigned too_many_requests = 429;
 
-/// A new etcd counts its revisions from 1 again, and may even have the old cluster id. So a version also covers the
-/// value, and a write compares both.
+/// A rebuilt etcd counts its revisions from 1 again, and may even have the old cluster id. So a record's version
+/// includes a checksum of the value, and a write compares both revision and value.
 stored_record at_revision(const std::string& revision, const std::string& value) {
   boost::crc_32_type checksum;
   checksum.process_bytes(value.data(), value.size());
@@ -87,7 +87,8 @@ class etcd_back_end final : public back_end {
   result<json_response> check(json_response response, std::string_view body) {
     retry_after_ = response.retry_after();
     if (response.is_success() && !response.text_at("/header/revision").empty()) return response;
-    // Only etcd's own messages are constant. The gateway's may contain a port number or a part of the request.
+    // Quote only etcd's own messages, so that the same fault always gives the same text. The gateway's messages may
+    // contain a port number or a part of the request.
     if (const auto text = response.text_at("/message"); text.starts_with("etcdserver:")) return response.failure(text);
     if (body.starts_with("CommonName")) {
       return response.failure("with authentication, etcd refuses a client certificate that has a common name");
@@ -108,7 +109,8 @@ class etcd_back_end final : public back_end {
     if (response.is_success() || response.status() == too_many_requests) {
       policy_.handle_answer();
     } else if (!response.is_outage() || policy_.handle_no_answer(sent_at, os::now())) {
-      // A token expires, and is void after a restart or a change of permissions. Each case has another status.
+      // A token becomes invalid when it expires, etcd restarts or permissions change. Each case has a different HTTP
+      // status, so drop the token after any such error.
       token_.clear();
     }
     return check(std::move(response), incoming->body);
@@ -116,7 +118,7 @@ class etcd_back_end final : public back_end {
 
   result<json_response> post_as_user(const char* target, const json::object& body) {
     if (settings_.user.empty()) return post(target, body);
-    // A login that has ended between two calls may be old, so its failure says nothing about this call.
+    // Collect the result of a login that has finished since the last call. Ignore a failure, which may be outdated.
     if (login_.valid() && login_ends_within({})) (void)finish_login();
     if (!token_.empty()) {
       auto response = post(target, body);
@@ -126,8 +128,8 @@ class etcd_back_end final : public back_end {
     return post(target, body);
   }
 
-  /// A login that outlasts the timeout goes on, and serves a later call. So etcd's work is not wasted, and yet a silent
-  /// member does not keep the call from the other members.
+  /// Waits for a login until the timeout, so that a silent etcd member does not delay trying the other members. A
+  /// slower login continues in the background and a later call uses it, so etcd's work is not wasted.
   result<void> log_in() {
     if (!login_.valid()) {
       if (auto started = start_login(); !started) return started;
@@ -175,7 +177,8 @@ class etcd_back_end final : public back_end {
   login_policy policy_;
   std::string token_;
   duration retry_after_{};
-  std::future<login_outcome> login_;  ///< while it is valid, there is no token, and only its thread uses `client_`
+  /// The pending login. While this future is valid, there is no token, and only the login's thread uses `client_`.
+  std::future<login_outcome> login_;
 };
 
 }  // namespace

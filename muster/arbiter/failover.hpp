@@ -28,7 +28,7 @@ class failover {
   const std::vector<std::unique_ptr<http_client>> clients_;
   std::vector<std::unique_ptr<back_end>> servers_;
   std::size_t preferred_{0};
-  stored_record latest_;  ///< saves a read before a write that replaces this version
+  stored_record latest_;  ///< the last record seen; replacing this version needs no read first
 };
 
 }  // namespace muster::arbiter

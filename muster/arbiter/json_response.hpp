@@ -12,7 +12,7 @@
 
 namespace muster::arbiter {
 
-/// A response whose body should be JSON. Any other body has no fields.
+/// An HTTP response with its body parsed as JSON. If the body is not JSON, every field reads as missing.
 class json_response {
  public:
   explicit json_response(const http_response& response) : status_{response.status} {

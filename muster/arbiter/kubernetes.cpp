@@ -1,4 +1,4 @@
-// The record as an annotation of a Kubernetes Lease. The Lease's own fields only inform people.
+// Stores the record as an annotation of a Kubernetes Lease. The Lease's own fields are only informational.
 
 #include <array>
 #include <ctime>
@@ -53,14 +53,17 @@ class kubernetes_back_end final : public back_end {
 
   result<stored_record> replace(const stored_record& current, const std::string& value) override {
     const bool is_new = current.content.version.empty();
-    // The old metadata keep the labels that others have set. They also have the resourceVersion and the uid, which the
-    // server compares. Without a uid, a PUT creates a missing Lease, and no existing one has version 1. A POST would
-    // need the right to create Leases of any name.
+    // Send the old metadata back, to keep the labels that others have set. It also has the resourceVersion and the uid,
+    // which the server compares.
+    //
+    // To create the Lease, use a PUT without a uid. That fails if the Lease exists, because no existing one has version
+    // 1. A POST would need the right to create Leases of any name.
     auto metadata = is_new ? json::object{{"name", settings_.key}, {"resourceVersion", "1"}}
                            : json::parse(current.precondition).as_object();
     auto& annotations = metadata["annotations"];
     (annotations.is_object() ? annotations.get_object() : annotations.emplace_object())[record_annotation] = value;
-    // The time also makes each write a change. Otherwise the server would keep the version for an equal value.
+    // `renewTime` makes each write differ from the last. Otherwise the server would keep the version for an equal
+    // value.
     const json::object spec{{"holderIdentity", holder_in(value)}, {"renewTime", micro_time_now()}};
     const auto lease = serialize_json(json::object{
         {"apiVersion", "coordination.k8s.io/v1"}, {"kind", "Lease"}, {"metadata", metadata}, {"spec", spec}});

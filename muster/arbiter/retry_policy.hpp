@@ -10,8 +10,8 @@
 // docs/reference/arbiters.md states the rules for users.
 namespace muster::arbiter {
 
-/// Decides when the next call may start. It delays calls only after a failure, and never into the last third of the
-/// lease that the last answer gave.
+/// Exponential backoff for calls to the arbiter. It delays a call only after a failure, and never into the last third
+/// of the lease that the last answer granted.
 class call_backoff {
  public:
   call_backoff(duration lease, std::uint64_t seed) noexcept : lease_{lease}, random_{seed} {}
@@ -26,7 +26,7 @@ class call_backoff {
  private:
   const duration lease_;
   prng random_;
-  duration delay_{};  ///< after the next failure, without jitter
+  duration delay_{};  ///< the delay after the next failure, without jitter
   instant lease_end_{instant::min()};
   instant next_call_at_{};
 };
@@ -39,16 +39,18 @@ class login_policy {
   login_policy(duration lease, duration timeout) noexcept;
 
   void handle_answer() noexcept { unanswered_since_.reset(); }
-  /// A request with the token got no answer. Returns true if the token should be replaced: after a restore from a
-  /// backup, etcd does not reject a token from its future, but holds the request.
+  /// Records that a request with the token got no answer. Returns true if the token should be replaced. After a restore
+  /// from a backup, etcd does not reject a token that is newer than the backup, but lets the request hang.
   [[nodiscard]] bool handle_no_answer(instant sent_at, instant now) noexcept;
-  /// A login has ended. `unanswered_for` is how long etcd had it without answering, or else zero.
+  /// Records the end of a login. If it was sent and got no answer, `unanswered_for` is how long it waited; otherwise
+  /// zero.
   void handle_login_end(duration unanswered_for) noexcept;
 
   [[nodiscard]] duration login_timeout() const noexcept { return login_timeout_; }
 
  private:
-  const duration short_pause_;  ///< the longest silence that a token survives, and the first login's timeout
+  /// How long requests may go unanswered before the token is replaced. Also the timeout of the first login.
+  const duration short_pause_;
   duration login_timeout_;
   std::optional<instant> unanswered_since_;
 };

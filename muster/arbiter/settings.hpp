@@ -12,10 +12,10 @@ namespace muster::arbiter {
 
 using curl::endpoint;
 
-/// Takes only a scheme, a host and a port.
+/// Parses a URL that consists of exactly a scheme, a host and a port.
 [[nodiscard]] result<endpoint> parse_endpoint(std::string_view url);
 
-/// What Kubernetes tells each of its containers.
+/// The API server's address and the service account's directory, which Kubernetes provides to each container.
 struct pod_environment {
   std::string service_host{};  ///< empty outside Kubernetes
   std::string service_port{};

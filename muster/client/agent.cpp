@@ -16,12 +16,13 @@ result<config::instance_list> follow_for_seeds(const std::string& service, std::
   auto link = agent_link::make({.log = log.get()});
   if (!link) return fail(std::move(link).error());
   try {
-    // A copy's check may pass only once it has joined, so the seeds cannot wait for that. The callback owns the log.
+    // Failing instances are seeds too, because an instance's health check may pass only after it has joined the
+    // cluster. The callback exists only to keep the log alive.
     const auto watch = owning_process::make_shared<follower>(
         std::make_shared<agent_link>(*std::move(link)), service, [log](const service_view&) {},
         follow_options{.includes_failing = true});
     (void)watch->view(first_answer_patience);
-    // A node that started all the same would pass its check, and stay alone for ever.
+    // Fail if the agent rejects the token. Otherwise the node would start and pass its check, but never find a seed.
     if (auto allowed = watch->check_rights(); !allowed) return fail(std::move(allowed).error());
     return [watch]() -> std::optional<std::vector<service_instance>> {
       const auto view = watch->view(duration{0});
@@ -57,7 +58,8 @@ registration agent::offer(service_instance instance, any_duration ttl) const {
   if (const duration length = ttl; length < std::chrono::seconds{1} || length > std::chrono::hours{24}) {
     throw refused{{errc::invalid_argument, "an offer's TTL must be from 1 s to 24 h"}};
   }
-  // A server without agents needs ids that differ between machines.
+  // The default id includes the host, because a server that is used without agents needs ids that differ between
+  // machines.
   const auto host = instance.address.empty() ? os::host_name() : instance.address;
   if (instance.id.empty()) instance.id = fmt::format("{}-{}-{}", instance.name, host, instance.port);
   if (auto valid = check_limits(instance); !valid) throw refused{std::move(valid).error()};

@@ -25,18 +25,19 @@ class follower;
 struct agent_options {
   std::string address{};    ///< a URL, `HOST` or `HOST:PORT`; by default `MUSTER_ADDR`, or else 127.0.0.1:8500
   std::string token{};      ///< by default `MUSTER_TOKEN`, or else none
-  std::string ca_file{};    ///< the authority for `https`; by default `MUSTER_CACERT`, or else the system's
+  std::string ca_file{};    ///< the CA for `https`; by default `MUSTER_CACERT`, or else the system's CAs
   event_log* log{nullptr};  ///< must outlive all registrations and watches; by default standard error
 };
 
-/// Keeps an instance registered until the last copy of this handle is gone. That copy's destructor deregisters it,
-/// unless another process has registered its id since. That takes up to 6 s if the agent hangs. Any thread may use it.
+/// Keeps an instance registered until the last copy of this handle is destroyed. That destructor deregisters the
+/// instance, unless another process has registered the same id since. It blocks for up to 6 s if the agent hangs. Any
+/// thread may use the handle.
 class [[nodiscard]] registration {
  public:
   registration() = default;
 
-  /// Succeeds if the agent's last answer has listed the instance, and otherwise says why not. It waits up to `patience`
-  /// for a success.
+  /// Succeeds if the agent has accepted the latest registration or renewal, and otherwise returns the reason. Waits up
+  /// to `patience` for a success.
   [[nodiscard]] result<void> status(any_duration patience = {}) const;
 
  private:
@@ -44,17 +45,18 @@ class [[nodiscard]] registration {
   std::shared_ptr<renewer> renewer_;
 };
 
-/// What is known of a service.
+/// A snapshot of a service's instances.
 struct service_view {
   std::vector<service_instance> instances;  ///< the passing ones, sorted by id; each has an address
-  /// The agent has not answered yet, is away, or is cut off from the grid. `instances` is then the last known list.
+  /// True if the agent has not answered yet, is unreachable, or is partitioned from the grid. `instances` is then the
+  /// last known list.
   bool is_stale{true};
 
   friend bool operator==(const service_view&, const service_view&) = default;
 };
 
-/// Follows a service until the last copy of this handle is gone. That copy's destructor waits for a running callback,
-/// unless the callback itself destroys it. Any thread may use it.
+/// Follows a service until the last copy of this handle is destroyed. That destructor waits for a running callback,
+/// unless it is called from the callback. Any thread may use the handle.
 class [[nodiscard]] service_watch {
  public:
   service_watch() = default;
@@ -70,13 +72,14 @@ class [[nodiscard]] service_watch {
 };
 
 struct follow_options {
-  bool wakes{false};             ///< starts a sleeping service, and tries until a list has an instance
+  bool wakes{false};             ///< starts a sleeping service, and retries until it has an instance
   bool includes_failing{false};  ///< lists all instances, whatever their checks say
   bool nearest_first{false};     ///< sorts by the distance from the agent, and not by id
 };
 
-/// A small value that any thread may copy and use. No call waits for the network. Each registration and each watch has
-/// a thread and a connection of its own, and may outlive this object. After `fork`, they go on only in the parent.
+/// A client of the agent, which offers and follows services. It is a small value that any thread may copy and use. No
+/// call waits for the network. Each registration and each watch has its own thread and connection, and may outlive this
+/// object. After `fork`, they keep running only in the parent.
 class agent {
  public:
   using callback = std::function<void(const service_view&)>;
@@ -84,14 +87,16 @@ class agent {
   /// Throws `refused` for a bad option or variable. The agent need not run yet.
   explicit agent(const agent_options& options = {});
 
-  /// Registers `instance` with a check that fails `ttl` after this process has died, and again whenever the agent has
-  /// lost it. Its default address is the agent's, and its default id is `NAME-HOST-PORT`, where HOST is the given
-  /// address or this machine's name. If this process has offered that id already, `instance` replaces the earlier one,
-  /// and both handles keep it. Throws `refused` for an invalid instance, or a `ttl` that is not from 1 s to 24 h.
+  /// Registers `instance` with a TTL check, which fails `ttl` after this process has died. Registers it again whenever
+  /// the agent has lost it.
+  ///
+  /// The default address is the agent's. The default id is `NAME-HOST-PORT`, where HOST is the given address or this
+  /// machine's name. If this process has already offered that id, `instance` replaces the earlier one, and both handles
+  /// keep it registered. Throws `refused` for an invalid instance, or a `ttl` that is not from 1 s to 24 h.
   registration offer(service_instance instance, any_duration ttl = std::chrono::seconds{10}) const;
 
-  /// `on_change` runs on the watch's thread, each time `lookup` has a new result. If it is slow, it gets only the
-  /// newest. Throws `refused` for an invalid name.
+  /// Watches the service `name`. `on_change` runs on the watch's thread each time `lookup` has a new result. A slow
+  /// callback gets only the newest result. Throws `refused` for an invalid name.
   service_watch follow(std::string name, callback on_change = {}, follow_options options = {}) const;
 
  private:

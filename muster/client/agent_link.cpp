@@ -20,7 +20,8 @@ std::string given_or_variable(const std::string& given, const char* name) {
   return std::string{trim(value != nullptr ? value : "", " \t\r\n")};
 }
 
-/// A program that comes from Consul may rely on that one's variables.
+/// Warns if a Consul environment variable is set but Muster's equivalent is not. A program that was migrated from
+/// Consul may still rely on it.
 void warn_if_unused(const agent_link& link, const char* variable, const std::string& given, const char* own_variable) {
   if (given_or_variable({}, variable).empty() || !given_or_variable(given, own_variable).empty()) return;
   link.write(event{severity::warning, "variable_not_used"}.with("name", variable).with("instead", own_variable));

@@ -10,32 +10,34 @@
 
 namespace muster::client {
 
-/// Where the agent is and what to show it. Commands and the library take the same defaults from the environment.
+/// The agent's URL and the credentials for it. Commands and the library take the same defaults from the environment.
 struct agent_access {
   std::string url;  ///< without a slash at its end
   std::string token;
   std::string ca_file;
 };
 
-/// `address_source` begins the message about a bad address, as in "MUSTER_ADDR takes". Fails with `invalid_argument`.
+/// Fills in the defaults from the environment, and validates the result. Fails with `invalid_argument`.
+/// `address_source` begins the message about a bad address, as in "MUSTER_ADDR takes".
 [[nodiscard]] result<agent_access> find_agent(const agent_options& given, std::string_view address_source);
 
-/// What all threads of one `agent` share.
+/// Sends HTTP requests to the agent, and writes to the log. All registrations and watches of one `agent` share it.
 class agent_link {
  public:
   /// Fails with `invalid_argument`.
   [[nodiscard]] static result<agent_link> make(const agent_options& options);
 
-  /// Opens nothing yet. Throws `refused` if the authority's file has become unusable.
+  /// Makes an HTTP client, which connects at its first request. Throws `refused` if the CA file has become unusable.
   [[nodiscard]] std::unique_ptr<curl::http_client> make_client() const;
-  /// Blocks. Any status but 200 is a failure, whose message names the agent. It is `outcome_unknown` only
-  /// if the request was sent and got no answer, and `permission_denied` if the token does not suffice.
+  /// Sends a request and waits for the answer. Any status but 200 is a failure, whose message names the agent. The
+  /// error is `outcome_unknown` only if the request was sent and got no answer, and `permission_denied` if the token
+  /// does not suffice.
   [[nodiscard]] result<curl::http_response> call(curl::http_client& client, curl::http_request request,
                                                  duration timeout) const;
   [[nodiscard]] bool has_token() const noexcept { return !access_.token.empty(); }
-  /// Whether the last call of any thread has just waited in vain.
+  /// Whether a call on any thread has timed out within the last `answer_timeout`, and none has been answered since.
   [[nodiscard]] bool is_hanging() const;
-  /// Equal for links that call the same agent in the same way.
+  /// A key that is equal for links with the same URL, token, CA file and log.
   [[nodiscard]] std::string identity() const;
   void write(const event& entry) const;
 

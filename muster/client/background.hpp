@@ -19,13 +19,13 @@
 #include "muster/os/entropy.hpp"
 #include "muster/os/thread_start.hpp"
 
-/// What the threads of registrations and watches have in common.
+/// Code shared by the background threads of registrations and watches.
 namespace muster::client {
 
-/// The time within which an agent answers a request that does not block.
+/// The timeout for a request to the agent, other than a blocking query.
 inline constexpr duration answer_timeout = std::chrono::seconds{3};
 
-/// Starts a thread that gets no signals. Throws `refused` if the process may have no more.
+/// Starts a thread with signals blocked. Throws `refused` if the process has reached its thread limit.
 [[nodiscard]] inline std::jthread start_thread(std::string_view name, std::function<void(std::stop_token)> work) {
   const os::scoped_signal_block no_signals;
   try {
@@ -37,17 +37,18 @@ inline constexpr duration answer_timeout = std::chrono::seconds{3};
   }
 }
 
-/// A longer wait would overflow the clock.
+/// Caps a timeout, so that adding it to the current time cannot overflow.
 [[nodiscard]] inline duration bounded(duration patience) {
   return std::min<duration>(patience, std::chrono::years{10});
 }
 
-/// The child of a `fork` lacks its parent's threads, and would wait for them for ever.
+/// Remembers which process created an object, to detect a `fork`. A forked child lacks its parent's threads, and would
+/// wait for them for ever.
 class owning_process {
  public:
   [[nodiscard]] bool is_this() const noexcept { return id_ == ::getpid(); }
 
-  /// Makes an object with a thread, which no child destroys.
+  /// Makes an object that owns a thread. A forked child leaks the object instead of destroying it.
   template <typename T, typename... Args>
   [[nodiscard]] static std::shared_ptr<T> make_shared(Args&&... args) {
     return {new T{std::forward<Args>(args)...}, [owner = owning_process{}](T* object) {
@@ -59,11 +60,12 @@ class owning_process {
   pid_t id_{::getpid()};
 };
 
-/// Counts failures in a row. The first is no news, because an agent that reloads closes its connections.
-class retry_pace {
+/// Exponential backoff for consecutive failures. A single failure does not count as lasting, because an agent closes
+/// its connections when it reloads.
+class retry_backoff {
  public:
-  /// Returns the pause before the next attempt. It doubles from 50 ms to 2 s, and a random part of up to a half is cut
-  /// off, so that the programs of a machine do not all return at once.
+  /// Returns the delay before the next attempt. It doubles from 50 ms to 2 s. Jitter shortens it by up to half, so that
+  /// the programs of a machine do not all retry at once.
   [[nodiscard]] duration count_failure() {
     constexpr duration first = std::chrono::milliseconds{50};
     constexpr duration last = std::chrono::seconds{2};

@@ -231,7 +231,7 @@ TEST(a_watch, wakes_its_service_only_until_it_has_an_instance) {
 }
 
 TEST(retries, slow_down_to_two_seconds_and_differ) {
-  retry_pace pace;
+  retry_backoff pace;
   EXPECT_LE(pace.count_failure(), 50ms);
   std::set<duration> pauses;
   for (int i = 0; i < 100; ++i) pauses.insert(pace.count_failure());

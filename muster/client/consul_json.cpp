@@ -17,7 +17,7 @@ namespace json = boost::json;
 
 constexpr std::size_t answer_instances_max = 200'000;
 
-/// A parsed document can be dozens of times as large as its text.
+/// Limits the memory of the JSON parser, because a parsed document can be dozens of times as large as its text.
 class bounded_memory final : public json::memory_resource {
   static constexpr std::size_t block_overhead = 16;
 
@@ -47,7 +47,8 @@ json::value parse_in(bounded_memory& memory, std::string_view text) {
 
 /// Returns null for a missing member.
 const json::value& member_at(const json::value& root, std::string_view pointer) {
-  static const json::value* const null = new json::value;  // a thread may still read it while the process exits
+  // Never destroyed, because a thread may still read it while the process exits.
+  static const json::value* const null = new json::value;
   boost::system::error_code ignored;
   const auto* found = root.find_pointer(pointer, ignored);
   return found != nullptr ? *found : *null;
@@ -59,7 +60,7 @@ std::uint16_t port_of(const json::value& value) {
   return value.is_int64() && std::in_range<std::uint16_t>(value.get_int64()) ? value.to_number<std::uint16_t>() : 0;
 }
 
-/// Consul leaves out what is zero, and writes null for an empty list.
+/// Consul omits fields that are zero, and writes null for an empty list.
 service_instance instance_of(const json::value& entry) {
   service_instance out{.name = text_of(member_at(entry, "/Service/Service")),
                        .port = port_of(member_at(entry, "/Service/Port")),

@@ -14,7 +14,8 @@ namespace muster::client {
 /// The id of the check that `registration_body` defines.
 [[nodiscard]] inline std::string check_id_of(const service_instance& instance) { return "service:" + instance.id; }
 
-/// For /v1/agent/service/register. The instance passes at once, and is removed some time after its TTL has run out.
+/// The body for /v1/agent/service/register. The instance starts as passing, and is removed some time after its TTL has
+/// expired.
 [[nodiscard]] std::string registration_body(const service_instance& instance, duration ttl, const std::string& notes);
 
 /// Reads an answer of /v1/health/service/NAME. Fails with `incompatible` for any other text.

@@ -20,7 +20,8 @@ struct found_instances {
   std::vector<service_instance> instances;
 };
 
-/// Carries out the calls of a `handle` with the client. It runs on a blocking thread, because a deregistration waits.
+/// The actor that executes the calls of a `handle` through a `client::agent`. It runs on a blocking thread, because a
+/// deregistration waits for the agent.
 class client_bridge final : public actor_of<agent_call, found_instances> {
  public:
   explicit client_bridge(client::agent source) : agent_{std::move(source)} {}
@@ -67,7 +68,8 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
     client::registration registration;
   };
   struct followed_service {
-    std::vector<std::pair<std::string, conflated_ref<service_listing>>> subscriptions{};  ///< with the names as given
+    /// Each subscriber, with the service's name as that subscriber spelled it.
+    std::vector<std::pair<std::string, conflated_ref<service_listing>>> subscriptions{};
     std::optional<std::vector<service_instance>> shown{};
     client::service_watch watch;
   };
@@ -93,7 +95,7 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
   void wake(context& self, const std::string& key) {
     const auto found = followed_.find(key);
     if (found == followed_.end() || (found->second.shown && !found->second.shown->empty())) return;
-    found->second.watch = {};  // ends first, so that none of its lists comes after a newer one
+    found->second.watch = {};  // stop the old watch first, so that it cannot deliver an outdated list later
     found->second.watch = follow(self, key, {.wakes = true});
   }
 
@@ -104,14 +106,14 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
     return agent_.follow(key, pass_on, options);
   }
 
-  /// An empty key means all.
+  /// An empty key matches all services.
   void drop_offers(const any_ref& owner, std::string_view key) {
     std::erase_if(offers_, [&](const owned_offer& known) {
       return known.owner == owner && (key.empty() || in_lower_case(known.instance.name) == key);
     });
   }
 
-  /// An empty key means all.
+  /// An empty key matches all services.
   void drop_subscriptions(const any_ref& subscriber, std::string_view key) {
     for (auto& [known_key, service] : followed_) {
       if (!key.empty() && known_key != key) continue;

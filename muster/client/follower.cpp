@@ -45,14 +45,17 @@ class follower::query_loop {
   }
 
  private:
-  /// Short, because only a query that times out shows an agent that hangs.
+  /// How long a blocking query waits. It is short, because a hanging agent is detected only when a query times out.
   static constexpr std::chrono::seconds blocking_time{10};
 
-  /// Blocks until the index moves, if there is one. A query that wakes blocks until an instance passes.
+  /// Fetches the service's instances. If `index_` is set, blocks until the index changes. A query that wakes the
+  /// service blocks until an instance passes.
   result<service_view> query() {
-    // The agent answers at once if it cannot wake the service, so every other query only watches.
+    // Alternate between waking and plain blocking queries, because the agent answers at once if it cannot wake the
+    // service.
     is_waking_ = options_.wakes && !index_.empty() && !is_waking_;
-    // The index does not move when an agent reaches a replica again.
+    // Poll more often while the view is stale, because the index does not change when the agent reaches a replica
+    // again.
     const auto wait = view_->is_stale && !is_waking_ ? std::chrono::seconds{1} : blocking_time;
     auto target = fmt::format("/v1/health/service/{}?wait={}s{}", percent_encode(name_), wait.count(),
                               options_.includes_failing ? "" : "&passing");
@@ -68,7 +71,7 @@ class follower::query_loop {
       // Ids are unique only within one agent.
       std::ranges::sort(*instances, {}, [](const auto& one) { return std::tie(one.id, one.address, one.port); });
     } else if (!index_.empty() && index_ == answer->headers["x-consul-index"]) {
-      *instances = view_->instances;  // only the turn of the equally near ones has changed
+      *instances = view_->instances;  // keep the order: the agent has only rotated equally near instances
     }
     index_ = answer->headers["x-consul-index"];
     return service_view{*std::move(instances), answer->headers["x-muster-stale"] == "true"};
@@ -76,9 +79,10 @@ class follower::query_loop {
 
   /// Returns the pause before the next query.
   duration handle_answer(service_view next, duration took) {
-    pace_.count_success();
+    backoff_.count_success();
     logged_failure_.clear();
-    // An agent that has restarted and reaches no replica knows nothing of the other machines.
+    // Keep the last list if a stale answer is empty. A restarted agent that reaches no replica knows no instances on
+    // other machines.
     if (next.is_stale && next.instances.empty()) next.instances = view_->instances;
     if (!next.instances.empty()) options_.wakes = false;
     const bool is_news = publish(std::move(next), /*is_answer=*/true);
@@ -100,15 +104,15 @@ class follower::query_loop {
       rights_ = fail(cause);
     }
     index_.clear();
-    const auto pause = pace_.count_failure();
-    if (pace_.is_lasting()) {
+    const auto pause = backoff_.count_failure();
+    if (backoff_.is_lasting()) {
       write_once(event{severity::warning, "service_list_stale"}, cause, logged_failure_);
       publish({view_->instances, /*is_stale=*/true}, /*is_answer=*/false);
     }
     return pause;
   }
 
-  /// Consul admits that it has filtered an answer only to a caller with a token.
+  /// Warns if ACLs may have hidden instances. Consul reports such filtering only to a caller that has a token.
   void warn_if_filtered(curl::http_response& answer, bool is_empty) {
     const auto warn = [this](const char* why) {
       write_once(event{severity::warning, "service_list_filtered"}, {errc::permission_denied, why}, logged_filter_);
@@ -157,10 +161,10 @@ class follower::query_loop {
   const std::string name_;
   const agent::callback on_change_;
   follow_options options_;
-  std::string index_;      ///< of the last answer; empty after a failure
-  bool is_waking_{false};  ///< the last query has asked for that
-  retry_pace pace_;
-  int quick_answers_{0};  ///< in a row, and without news
+  std::string index_;      ///< the `X-Consul-Index` of the last answer; empty after a failure
+  bool is_waking_{false};  ///< the latest query has asked the agent to wake the service
+  retry_backoff backoff_;
+  int quick_answers_{0};  ///< consecutive answers that came quickly and changed nothing
   std::string logged_failure_;
   std::string logged_wake_failure_;
   std::string logged_filter_;

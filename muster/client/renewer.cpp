@@ -35,10 +35,10 @@ result<void> renewer::status(duration patience) const {
   return status_;
 }
 
-// A stop interrupts no request, because the deregistration could then overtake it.
+// A stop does not interrupt a running request, because the deregistration could then overtake that request.
 void renewer::work(const std::stop_token& stop) {
-  retry_pace pace;
-  std::shared_ptr<const ttl_offer> registered;  // what the agent may still have
+  retry_backoff backoff;
+  std::shared_ptr<const ttl_offer> registered;  // the last offer that the agent has accepted
   std::string logged_failure;
   std::unique_lock lock{mutex_};
   while (!stop.stop_requested()) {
@@ -48,12 +48,12 @@ void renewer::work(const std::stop_token& stop) {
     auto pause = offer->ttl / 3;
     if (outcome) {
       registered = offer;
-      pace.count_success();
+      backoff.count_success();
       logged_failure.clear();
     } else {
-      pause = std::min(pause, pace.count_failure());
+      pause = std::min(pause, backoff.count_failure());
       const auto& why = outcome.error().message;
-      if (pace.is_lasting() && std::exchange(logged_failure, why) != why) {
+      if (backoff.is_lasting() && std::exchange(logged_failure, why) != why) {
         link_->write(
             event{severity::warning, "service_not_registered"}.with("id", offer->instance.id).with("why", why));
       }
@@ -68,10 +68,11 @@ void renewer::work(const std::stop_token& stop) {
   deregister(id);
 }
 
-// After a failure, the TTL removes the instance.
+// Failures are ignored, because the agent removes the instance anyway after its TTL has expired.
 void renewer::deregister(const std::string& id) {
   if (link_->is_hanging()) return;
-  // This also replaces a connection that the agent has closed while it was idle.
+  // Check whether another process has taken over the id. This request also replaces an idle connection that the agent
+  // has closed.
   const auto listed =
       link_->call(*client_, {"GET", "/v1/agent/health/service/id/" + percent_encode(id)}, answer_timeout);
   const auto shows = [&](std::string_view text) { return listed && listed->body.find(text) != std::string::npos; };
@@ -82,7 +83,7 @@ void renewer::deregister(const std::string& id) {
 result<void> renewer::renew(const ttl_offer& offer, bool is_known) {
   if (is_known) {
     auto renewed = put("/v1/agent/check/pass/" + percent_encode(check_id_of(offer.instance)));
-    // Any refusal may mean an unknown check, because an old Consul answers that with 500.
+    // Register again after any error status, because old versions of Consul answer 500 for an unknown check.
     if (renewed || renewed.error().code == errc::outcome_unknown) return renewed;
   }
   return put("/v1/agent/service/register", registration_body(offer.instance, offer.ttl, notes_));
@@ -95,7 +96,7 @@ result<void> renewer::put(std::string target, std::string body) {
 }
 
 std::shared_ptr<renewer> keep_registered(const std::shared_ptr<const agent_link>& link, ttl_offer offer) {
-  // These are never destroyed, because a static object may offer or end at any time.
+  // These are never destroyed, because a static object may offer a service or be destroyed at any time.
   static auto& mutex = *new std::mutex;
   static auto& renewers = *new std::map<std::tuple<pid_t, std::string, std::string>, std::weak_ptr<renewer>>;
   const std::lock_guard lock{mutex};

@@ -16,12 +16,12 @@ struct ttl_offer {
   duration ttl;
 };
 
-/// The thread that keeps one id registered, and deregisters it at the end.
+/// Keeps one instance registered, by renewing its TTL check on a thread. Deregisters the instance when it is destroyed.
 class renewer {
  public:
   renewer(std::shared_ptr<const agent_link> link, ttl_offer offer);
 
-  /// `offer` has the same id.
+  /// Replaces the registered instance. `offer` must have the same id.
   void replace(ttl_offer offer);
   [[nodiscard]] result<void> status(duration patience) const;
 
@@ -29,7 +29,7 @@ class renewer {
   static constexpr std::string_view notes_prefix = "renewed by muster::client ";
 
   void work(const std::stop_token& stop);
-  /// Renews the check if `is_known`. Otherwise, or if the agent has lost the instance, it registers.
+  /// Renews the TTL check if `is_known`. Registers the instance otherwise, or if the agent has lost it.
   [[nodiscard]] result<void> renew(const ttl_offer& offer, bool is_known);
   void deregister(const std::string& id);
   [[nodiscard]] result<void> put(std::string target, std::string body = {});
@@ -37,16 +37,17 @@ class renewer {
   const std::shared_ptr<const agent_link> link_;
   const std::unique_ptr<curl::http_client> client_;
   const owning_process process_{};
-  /// Tells this registration from one of another process with the same id.
+  /// A unique text in the check's notes. It distinguishes this registration from another process's with the same id.
   const std::string notes_{fmt::format("{}{:x}", notes_prefix, os::entropy_seed())};
   mutable std::mutex mutex_;
   mutable std::condition_variable_any changed_;
   std::shared_ptr<const ttl_offer> offer_;  ///< guarded by `mutex_`
   result<void> status_;                     ///< guarded by `mutex_`
-  std::jthread thread_;                     ///< last, so that it ends first
+  std::jthread thread_;  ///< declared last, so that it is joined before the other members are destroyed
 };
 
-/// Gives each id one renewer in this process. Two would overwrite each other.
+/// Returns this process's renewer for the offer's id, and creates it if necessary. Two renewers for one id would
+/// overwrite each other's registration.
 [[nodiscard]] std::shared_ptr<renewer> keep_registered(const std::shared_ptr<const agent_link>& link, ttl_offer offer);
 
 }  // namespace muster::client

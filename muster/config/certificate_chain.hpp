@@ -8,7 +8,8 @@
 
 namespace muster::config {
 
-/// Counts the peer's own certificate and the root. IceSSL's default of 3 allows only one intermediate CA.
+/// The default limit for the length of a certificate chain, including the peer's own certificate and the root. IceSSL's
+/// default of 3 allows only one intermediate CA.
 inline constexpr int default_chain_length_max = 10;
 
 /// How many certificates a peer's chain may have. 0 or less means any number.

@@ -51,7 +51,7 @@ std::optional<ip_network> parse_ip_network(std::string_view text) {
 }
 
 bool is_in_any(std::span<const ip_network> networks, const ip_address& address) noexcept {
-  // `::/0` would otherwise open all of IPv4 too.
+  // Compare the address families too, because `::/0` would otherwise match all IPv4 addresses.
   return std::ranges::any_of(networks, [&](const ip_network& network) {
     return network.base.is_version_4() == address.is_version_4() && network.contains(address);
   });

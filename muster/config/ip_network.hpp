@@ -27,7 +27,7 @@ struct ip_address {
 
 struct ip_network {
   ip_address base{};
-  std::size_t prefix_bits{0};  ///< of the 128
+  std::size_t prefix_bits{0};  ///< counted in the 128-bit form, so an IPv4 /8 has 104
 
   [[nodiscard]] bool contains(const ip_address& address) const noexcept;
 

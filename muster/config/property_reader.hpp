@@ -33,8 +33,8 @@ class property_reader {
 
   /// Leaves the properties below `<prefix><short_prefix>` to another reader.
   void skip(std::string_view short_prefix) { skipped_ = short_prefix; }
-  /// Rejects the other properties below the prefix that were never read, which are probably typos. The error message
-  /// offers `name_list`.
+  /// Rejects the properties below the prefix that were neither read nor skipped, which are probably typos. The error
+  /// message shows `name_list` as the valid names.
   void refuse_unknown(std::string_view name_list);
   /// The short names that have been read.
   [[nodiscard]] const std::set<std::string, std::less<>>& known_names() const noexcept { return known_names_; }

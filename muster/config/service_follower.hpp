@@ -14,11 +14,12 @@ namespace muster::config {
 
 /// Returns a service's last known instances, or nothing before the agent's first answer. It never blocks.
 using instance_list = std::function<std::optional<std::vector<service_instance>>()>;
-/// Follows a service at the agent, for as long as the result lives.
+/// Watches a service through the agent, until the returned function is destroyed.
 using service_follower = result<instance_list> (*)(const std::string& service, std::shared_ptr<event_log> log);
 
 }  // namespace muster::config
 
-/// For libraries that must not depend on libcurl and Boost.JSON. The symbol is weak: its address is null unless the
-/// program links muster::client, whose link options ask for it by this unmangled name.
+/// Returns the client's `service_follower`, for libraries that must not depend on libcurl and Boost.JSON. The symbol is
+/// weak: its address is null unless the program links muster::client, whose link options ask for it by this unmangled
+/// name.
 extern "C" [[gnu::weak]] muster::config::service_follower muster_service_follower();

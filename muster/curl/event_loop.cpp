@@ -42,7 +42,7 @@ event_loop::event_loop() : epoll_{checked(::epoll_create1(EPOLL_CLOEXEC))}, inbo
   curl_multi_setopt(multi(), CURLMOPT_SOCKETDATA, this);
 }
 
-// A poster may keep the inbox alive, but must not keep what the queued jobs own.
+// Destroys the queued jobs now, because a function from `poster` may keep the inbox alive.
 event_loop::~event_loop() { inbox_->take(); }
 
 std::function<void(event_loop::job)> event_loop::poster() const {
@@ -81,7 +81,7 @@ int event_loop::watch_socket(CURL* /*easy*/, curl_socket_t socket, int interest,
   } else if (::epoll_ctl(epoll, EPOLL_CTL_MOD, socket, &event) != 0) {
     ::epoll_ctl(epoll, EPOLL_CTL_ADD, socket, &event);
   }
-  // Reporting a failure would end all transfers. One whose socket is not watched merely times out.
+  // Ignore errors: returning one would abort all transfers, whereas a transfer with an unwatched socket only times out.
   return 0;
 }
 

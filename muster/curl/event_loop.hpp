@@ -13,12 +13,13 @@
 namespace muster::curl {
 
 /// Runs many transfers, timers and posted jobs on the thread that calls `run`. It waits with epoll(7), so a transfer
-/// whose server is silent costs no processor time. Only `poster` and its result are for other threads.
+/// whose server is silent costs no CPU time. Other threads may use only `poster` and the function that it returns.
 class event_loop {
  public:
   using job = std::function<void()>;
   using timer = std::pair<instant, std::uint64_t>;
-  /// Each transfer of `multi()` must have a pointer to one as its `CURLOPT_PRIVATE`. It may destroy the transfer.
+  /// Called when a transfer ends, and may destroy that transfer. Each transfer of `multi()` must have a pointer to its
+  /// handler as its `CURLOPT_PRIVATE`.
   using end_handler = std::function<void(CURLcode)>;
 
   /// Throws `std::system_error` if the process has too many open files.
@@ -47,7 +48,8 @@ class event_loop {
   void run_posted_jobs();
   void run_due_timers();
 
-  // A timer may own a transfer, and the end of a transfer calls `watch_socket`. That decides the order.
+  // The order of these members matters: destroying a timer may destroy a transfer, which uses `multi_` and, through
+  // `watch_socket`, `epoll_`.
   const os::file_descriptor epoll_;
   const std::shared_ptr<inbox> inbox_;
   const multi_handle multi_{make_multi_handle()};

@@ -57,8 +57,8 @@ struct http_attempt {
     return loaded ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
   }
 
-  /// If a reused connection closes without an answer, libcurl opens another to repeat the request. The server may
-  /// have executed the first, so this refuses.
+  /// If a reused connection closes without an answer, libcurl opens another one to retry the request. The server may
+  /// already have executed the request, so this callback refuses to open that connection.
   static curl_socket_t open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
     auto& attempt = *static_cast<http_attempt*>(self);
     return attempt.has_sent ? CURL_SOCKET_BAD : curl::open_socket(*address);
@@ -103,7 +103,7 @@ class curl_client final : public http_client {
       if ((name + value).find_first_of("\r\n") == std::string::npos) continue;
       return fail(errc::unavailable, "a header of the request contains a line break");
     }
-    // An open connection needs no name server, so the first try is without addresses.
+    // An open connection needs no DNS lookup, so first try without resolving the host.
     if (auto outcome = try_request(outgoing, {}, deadline)) return *std::move(outcome);
     const auto addresses = resolve(deadline);
     if (!addresses) return fail(errc::unavailable, "{}", addresses.error().message);
@@ -140,7 +140,7 @@ class curl_client final : public http_client {
   }
 
   void connect_callbacks(curl::transfer& transfer, http_attempt& attempt) const {
-    // Only the authorities that `prepare_tls` loads are trusted.
+    // Only the CAs that `prepare_tls` loads are trusted.
     transfer.set(CURLOPT_CAINFO, nullptr);
     transfer.set(CURLOPT_CAPATH, nullptr);
     transfer.set(CURLOPT_SSL_CTX_FUNCTION, &http_attempt::prepare_tls);
@@ -156,7 +156,7 @@ class curl_client final : public http_client {
     transfer.set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(settings_.response_bytes_max));
   }
 
-  /// Returns nothing if it has sent nothing because it lacks the host's addresses.
+  /// Returns nullopt if the request was not sent because the host must be resolved first.
   std::optional<result<http_response>> try_request(const http_request& outgoing,
                                                    const std::vector<std::string>& addresses, instant deadline) {
     const auto& server = settings_.server;
@@ -185,7 +185,8 @@ class curl_client final : public http_client {
     return std::exchange(shared_->resolved, std::nullopt);
   }
 
-  /// A lookup that misses the deadline goes on, and serves the next request.
+  /// Resolves the server's host name. A lookup that misses the deadline continues, and the next request uses its
+  /// result.
   result<std::vector<std::string>> resolve(instant deadline) {
     if (!resolver_) {
       resolver_.emplace().look_up(settings_.server.host, [shared = shared_](result<std::vector<std::string>> found) {

@@ -22,7 +22,8 @@ struct endpoint {
   std::uint16_t port{};
 };
 
-/// The server of an `http://` or `https://` URL without a login, or nullopt. A missing port is the scheme's.
+/// Returns the server of an `http://` or `https://` URL, or nullopt if the URL is malformed or contains credentials.
+/// The port defaults to 80 or 443.
 [[nodiscard]] std::optional<endpoint> endpoint_of(std::string_view url);
 
 struct http_request {
@@ -35,7 +36,7 @@ struct http_request {
 struct http_response {
   unsigned status{};
   std::string body;
-  std::map<std::string, std::string> headers{};  ///< the first value of each name, which is in lower case
+  std::map<std::string, std::string> headers{};  ///< by lower-case name; only the first value of each
 };
 
 /// A blocking client of one HTTP server, for one thread. It keeps its connection open between requests.
@@ -51,8 +52,8 @@ class http_client {
 
 /// Paths of PEM files.
 struct http_tls_files {
-  std::string ca_file{};    ///< if empty, the system's authorities are trusted
-  std::string cert_file{};  ///< if empty, the client shows no certificate
+  std::string ca_file{};    ///< if empty, the system's CAs are trusted
+  std::string cert_file{};  ///< if empty, the client presents no certificate
   std::string key_file{};
 };
 
@@ -68,7 +69,7 @@ struct client_settings {
 
 struct http_call {
   std::string method{"GET"};
-  std::string url{};  ///< `http://` or `https://`, without a login
+  std::string url{};  ///< `http://` or `https://`, without credentials
   std::map<std::string, std::string> headers{};
   std::string body{};  ///< JSON, unless `headers` has a `Content-Type`
   duration timeout{std::chrono::seconds{10}};

@@ -106,7 +106,7 @@ void transfer::set_addresses(const std::vector<std::string>& addresses) {
 }
 
 void transfer::start(duration timeout) {
-  if (!has_content_type_) append(headers_, "Content-Type:");  // otherwise libcurl would call a body a form
+  if (!has_content_type_) append(headers_, "Content-Type:");  // otherwise libcurl would label a body as form data
   set(CURLOPT_HTTPHEADER, headers_);
   // Zero would mean no timeout.
   const long timeout_ms = std::max<long>(1, std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
@@ -122,7 +122,7 @@ std::string transfer::describe(CURLcode failure) const {
       return number == 0 ? "the connection has failed" : describe_errno(number);
     }
     case CURLE_OPERATION_TIMEDOUT: return describe_errno(ETIMEDOUT);
-    // How a closed connection shows depends on timing, so all forms get one text.
+    // Which of these codes a closed connection causes depends on timing, so they all get the same text.
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
     case CURLE_RECV_ERROR:

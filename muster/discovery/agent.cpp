@@ -46,10 +46,11 @@ void agent::on_drained(context& self) {
     }
     if (gateway.ref.try_tell(std::move(state)) && (!usable || gateway.ref == source_)) usable = gateway.ref;
   }
-  if (usable && usable != source_) turn_to(usable);  // a gateway stays listed if only this node cannot reach it
+  // Switch gateways if a send to `source_` has failed. A gateway stays listed if only this node cannot reach it.
+  if (usable && usable != source_) switch_gateway(usable);
 }
 
-void agent::turn_to(const any_ref& gateway) {
+void agent::switch_gateway(const any_ref& gateway) {
   source_ = gateway;
   for (auto& [name, service] : followed_) service.index = 0;
 }
@@ -117,8 +118,8 @@ void agent::handle(context& self, const listing<agent_state>& found) {
   gateways_.clear();
   for (const auto& ref : found.refs) gateways_.push_back({ref});
   if (gateways_.empty() || std::find(found.refs.begin(), found.refs.end(), source_) != found.refs.end()) return;
-  // The programs spread over the replicas.
-  turn_to(gateways_[std::hash<std::string>{}(self.self().address().node.name) % gateways_.size()].ref);
+  // Choose by the hash of the node's name, to spread the programs over the replicas.
+  switch_gateway(gateways_[std::hash<std::string>{}(self.self().address().node.name) % gateways_.size()].ref);
 }
 
 void agent::handle(context&, const offers_wanted& request) {

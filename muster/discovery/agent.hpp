@@ -15,7 +15,7 @@
 
 namespace muster::discovery {
 
-/// A call of the `handle`.
+/// The message with which a `handle` passes a call to its actor.
 struct agent_call {
   static constexpr bool skips_dead_letter = true;
   enum class verb : std::uint8_t { offer, withdraw, subscribe, wake, unsubscribe, repeat };
@@ -32,7 +32,8 @@ struct agent_call {
 
 using agent_message = std::variant<agent_call, listing<agent_state>, offers_wanted, listing_part>;
 
-/// Tells every gateway what this program offers, and asks one of them for the services that it follows.
+/// The actor behind a `handle` that works through replicas. It sends this program's offers to every replica's gateway,
+/// and asks one gateway for the services that the program follows.
 class agent final : public actor<agent_message> {
  public:
   explicit agent(receptionist::handle keys) : keys_{std::move(keys)} {}
@@ -50,7 +51,7 @@ class agent final : public actor<agent_message> {
   struct followed_service {
     std::vector<subscription> subscriptions;
     std::optional<std::vector<service_instance>> shown;
-    std::uint64_t index{0};  ///< at `source_`
+    std::uint64_t index{0};  ///< the index of the last listing from `source_`, or 0
     listing_part arriving;
     bool is_awaited{false};  ///< from a call of `handle::wake` until a listing has an instance
   };
@@ -59,11 +60,11 @@ class agent final : public actor<agent_message> {
   void handle(context& self, const listing<agent_state>& found);
   void handle(context& self, const offers_wanted& request);
   void handle(context& self, listing_part& part);
-  void turn_to(const any_ref& gateway);
+  void switch_gateway(const any_ref& gateway);
   void add_offer(context& self, agent_call& call);
   void add_subscription(context& self, const agent_call& call);
   void await(const std::string& name);
-  /// An empty name means all.
+  /// An empty name matches all services.
   void drop_offers(const any_ref& owner, std::string_view name);
   void drop_subscriptions(const any_ref& subscriber, std::string_view name);
 

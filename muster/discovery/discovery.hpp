@@ -8,11 +8,11 @@
 #include "muster/base/service_instance.hpp"
 #include "muster/receptionist/receptionist.hpp"
 
-/// Offers ports to the grid's services, and follows any of them, through the agent (muster/client/discovery.hpp) or
-/// through replicas that have joined this cluster. See docs/guide/client.md.
+/// Lets actors register instances of the grid's services, and follow any service. It works through the agent
+/// (muster/client/discovery.hpp) or through replicas that have joined this cluster. See docs/guide/client.md.
 namespace muster::discovery {
 
-/// The passing instances of a service, of all sources, sorted by id.
+/// The passing instances of a service, however they were registered, sorted by id.
 struct service_listing {
   static constexpr bool is_subscription_update = true;  ///< makes no dead letter if the subscriber has just stopped
 
@@ -20,22 +20,24 @@ struct service_listing {
   std::vector<service_instance> instances;
 };
 
-/// A small value that any thread may copy and use. No call blocks.
+/// Offers and follows services on behalf of actors. It is a small value that any thread may copy and use. No call
+/// blocks.
 class handle {
  public:
   explicit handle(any_ref agent) : agent_{std::move(agent)} {}
 
-  /// Lists `instance` for as long as `owner` lives. Through replicas, its default address is this node's, and its
-  /// default id is `NODE:PORT`. It replaces the owner's offer of the same name and id. Fails with `invalid_argument`.
+  /// Registers `instance` for as long as `owner` lives, and replaces the owner's offer with the same name and id. If
+  /// the handle works through replicas, the default address is this node's, and the default id is `NODE:PORT`. Fails
+  /// with `invalid_argument`.
   [[nodiscard]] result<void> try_offer(const any_ref& owner, service_instance instance) const;
   /// Like `try_offer`, but throws `refused`.
   void offer(const any_ref& owner, service_instance instance) const;
-  /// Ends the owner's offers for a service early.
+  /// Removes the owner's offers for a service while the owner is still running.
   void withdraw(const any_ref& owner, std::string_view name) const;
 
   /// Sends a listing as soon as the agent or a replica answers, and after each change, until `subscriber` stops. A slow
-  /// subscriber gets only the newest. While none is reachable, the last listing stands. Throws `refused` for a bad
-  /// name.
+  /// subscriber gets only the newest listing. While no agent or replica is reachable, the last listing stays in effect.
+  /// Throws `refused` for a bad name.
   void subscribe(std::string_view name, const actor_ref<service_listing>& subscriber) const;
   /// Like `subscribe`. If the service starts on demand and has no passing instance, the grid also starts one, and
   /// tries again until a listing has an instance. It does not keep the service awake afterwards.

@@ -12,22 +12,22 @@
 #include "muster/message/sendable.hpp"
 #include "muster/receptionist/service_key.hpp"
 
-/// What a program's *agent* and a replica's *gateway* tell each other (docs/internals/protocols/services.md). Any of
-/// these may be lost, so an agent repeats its `agent_state`, and a gateway repairs what differs from it.
+/// The messages between a program's *agent* and a replica's *gateway* (docs/internals/protocols/services.md). Any
+/// message may be lost. So an agent repeats its `agent_state`, from which the gateway sees what to request or resend.
 namespace muster::discovery {
 
-/// The limit for all offers of one program. With its subscriptions, they must fit into one message.
+/// The size limit for all offers of one program. Its offers and subscriptions must fit into one message together.
 inline constexpr std::size_t offered_bytes_max = std::size_t{512} << 10U;
 inline constexpr std::size_t followed_max = 1024;
 
-/// The gateway lacks the offers of the agent's current version.
+/// Asks the agent to resend its offers, because the gateway lacks their current version.
 struct offers_wanted {
   static constexpr std::string_view message_name = "muster.discovery.offers_wanted";
   static constexpr bool skips_dead_letter = true;
   any_ref gateway;
 };
 
-/// Passing instances. A long listing comes in parts, in order.
+/// A part of the list of a service's passing instances. A long list is sent in several parts, in order.
 struct listing_part {
   static constexpr std::string_view message_name = "muster.discovery.listing_part";
   static constexpr bool skips_dead_letter = true;
@@ -44,8 +44,9 @@ struct agent_state {
   static constexpr bool skips_dead_letter = true;
   actor_ref<std::variant<offers_wanted, listing_part>> agent;
   std::uint64_t offers_version{0};
-  std::optional<std::vector<service_instance>> offers{};  ///< left out in a repetition
-  /// The services that the agent wants from this gateway, in lower case, each with the index that it has, or 0.
+  std::optional<std::vector<service_instance>> offers{};  ///< omitted if this version was already sent
+  /// The services that the agent follows through this gateway. Maps each lower-case name to the index of the agent's
+  /// latest listing, or to 0.
   std::map<std::string, std::uint64_t> followed{};
   std::vector<std::string> awaited{};  ///< those of `followed` that the replica should start if they sleep
 };

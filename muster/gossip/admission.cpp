@@ -49,8 +49,8 @@ void replicator::state::supersede(const origin_id& older, const origin_id& newer
   drop_origin(older.node);
 }
 
-// `refused_members_` holds the incarnations that this node has forgotten, but that the driver reports as up. At each
-// gossip interval, this node *reminds* them to take a new incarnation, by sending them a `forgotten` message.
+// `refused_members_` holds the incarnations that this node has removed, but that the driver reports as up. At each
+// gossip interval, this node sends them a `forgotten` message, which tells them to take a new incarnation.
 void replicator::state::remove_refused_member(const origin_id& origin) {
   const auto found = refused_members_.find(origin.node);
   if (found != refused_members_.end() && found->second <= origin.incarnation) refused_members_.erase(found);

@@ -24,7 +24,7 @@ struct options {
   /// After an incarnation (one run of a node) has been removed, its updates are refused for this long. Must be longer
   /// than stale messages and state can survive, even in a paused or disconnected peer.
   duration forgotten_horizon{std::chrono::hours{24}};
-  duration want_timeout{std::chrono::milliseconds{500}};  ///< time until an unanswered request is repeated
+  duration want_timeout{std::chrono::milliseconds{500}};  ///< timeout before an unanswered request is resent
   duration transfer_timeout{std::chrono::seconds{1}};     ///< time until a stalled transfer is retried (3 times)
   duration frozen_timeout{std::chrono::seconds{10}};      ///< how long a sender keeps a snapshot that is not used
 
@@ -52,8 +52,8 @@ struct options {
   std::size_t transfer_window_chunks{4};  ///< chunks in flight per transfer
   std::size_t transfers_max{8};           ///< concurrent chunked transfers, in each direction
   std::size_t forgotten_max{100'000};     ///< how many removed nodes are refused; the oldest refusals end first
-  /// Dropping, copying or moving more registrations of one origin takes several calls of `replicator::do_slice`. With 0
-  /// everything is done at once; a cluster node then uses its own default.
+  /// The most registrations that are dropped, copied or moved in one step. Larger jobs take several calls of
+  /// `replicator::do_slice`. 0 means no limit, but a cluster node replaces 0 with its own default.
   std::size_t slice_registrations_max{0};
 
   /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.

@@ -225,13 +225,14 @@ void origin_table::begin_install(origin_record& origin, snapshot_content content
 }
 
 std::optional<origin_table::outcome> origin_table::continue_install(origin_record& origin, std::size_t count_max) {
-  // A registration that stays is never reported as removed. It moves to the end, so the stale ones remain at the front.
+  // A stored registration that is also in the snapshot must not be reported as removed. So it moves to the end of the
+  // list, which leaves the stale registrations at the front.
   auto& state = *origin.installing;
   for (; count_max > 0 && state.content.size() != 0; --count_max) {
     const registration current = state.content.take();
     const std::uint64_t hash = hash_of(current.key.view(), current.entry);
     const auto index = registrations_.find(origin.number, current.key.view(), current.entry, hash);
-    // New registrations may have taken the room of one that was stored before. `try_add` then leaves it out.
+    // If new registrations have used up a limit, `try_add` leaves this one out, even if it was stored before.
     if (index != registration_table::none && rejection_reason(origin, current.key.view(), current.entry).empty()) {
       registrations_.move_to_end(index, origin.stored);
       state.stale_count -= std::min(state.stale_count, 1U);

@@ -29,8 +29,8 @@ struct origin_record {
   summary current;
   std::uint64_t checksum{0};         ///< the sum of the hashes of the stored registrations
   registration_table::chain stored;  ///< the list of the stored registrations
-  /// The origin's latest operation in the log. A peer that is behind gets the operations that it lacks from the log.
-  /// If this is 0, as after `install`, the peer needs a snapshot instead.
+  /// The origin's latest operation in the log. A peer that is behind gets the operations that it lacks from the log. If
+  /// this is 0, as after `begin_install`, the peer needs a snapshot instead.
   operation_log::position last_logged{0};
   registration_table::owner number{0};  ///< identifies the origin in the `registration_table`
   /// False if registrations were left out because of a limit in `options`, or if the stored ones do not match
@@ -43,7 +43,8 @@ struct origin_record {
   struct installation {
     snapshot_content content;
     gossip::summary summary;
-    std::uint32_t stale_count{0};  ///< the first so many in `stored` have not occurred in the snapshot yet
+    /// How many registrations at the front of `stored` have not been found in the snapshot yet.
+    std::uint32_t stale_count{0};
     bool was_complete{false};
     bool has_left_out{false};
   };
@@ -74,7 +75,7 @@ class origin_table {
   /// Removes up to `count_max` registrations of a retired record, oldest first, and then the record if it is empty.
   /// Returns how many it has removed. Appends them to `removed` unless that is null.
   std::size_t drop_retired(origin_record& origin, std::size_t count_max, std::vector<registration>* removed = nullptr);
-  /// Removes one registration of a retired record, if it has that.
+  /// Removes one registration from a retired record. Returns false if the record does not have it.
   bool remove_retired(origin_record& origin, std::string_view key, const entry& entry);
 
   enum class outcome : std::uint8_t {
@@ -94,7 +95,8 @@ class origin_table {
   /// Applies an operation that this node makes. Before an addition, the caller must check that `rejection_reason` is
   /// empty. Returns the updated `own.current`.
   const summary& apply_local(origin_record& own, operation operation);
-  /// Begins to replace the origin's registrations with a snapshot. Nothing else may change them until it is done.
+  /// Begins to replace the origin's registrations with a snapshot. Nothing else may change these registrations until
+  /// `continue_install` has returned an outcome.
   void begin_install(origin_record& origin, snapshot_content content, const summary& snapshot_summary);
   /// Handles up to `count_max` registrations. Returns the outcome once the snapshot is installed.
   [[nodiscard]] std::optional<outcome> continue_install(origin_record& origin, std::size_t count_max);

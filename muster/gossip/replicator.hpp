@@ -115,7 +115,7 @@ class replicator {
   /// While this is true, call `do_slice` between other inputs; see `options::slice_registrations_max`.
   [[nodiscard]] bool has_slices() const noexcept;
   void do_slice(instant now);
-  /// True while some registrations of a dropped incarnation are still visible.
+  /// True if this incarnation has been dropped, but `do_slice` has not removed all of its registrations yet.
   [[nodiscard]] bool is_dropping(const origin_id& origin) const;
 
   // --- reads, including changes that `poll_ready` has not reported yet ---
@@ -130,7 +130,7 @@ class replicator {
   /// Visits the registrations that `node` has made, in the order in which this node stored them.
   void for_each_registration(const node_id& node,
                              const std::function<void(const shared_text&, const entry&)>& visit) const;
-  /// Each visible registration, as the change that adds it.
+  /// Returns one `change` (an addition) for each visible registration.
   [[nodiscard]] std::vector<change> all_registrations() const;
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
   /// Visits the known origins whose version is above 0.

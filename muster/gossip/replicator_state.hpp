@@ -47,7 +47,7 @@ class replicator::state {
   void do_slice(instant now);
   /// The record of an incarnation whose registrations are being dropped, or null.
   [[nodiscard]] origin_record* find_retired(const origin_id& origin) const;
-  /// This node's registrations that have not moved to its new incarnation yet, or null.
+  /// The record of this node's previous incarnation, while it still has registrations to move. Otherwise null.
   [[nodiscard]] origin_record* former_own() const { return find_retired({self_.node, former_incarnation_}); }
 
   // reads

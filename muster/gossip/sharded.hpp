@@ -6,8 +6,8 @@
 
 namespace muster::gossip {
 
-/// One hash table in many parts. A table that grows moves all its elements at once, which would keep the failure
-/// detector waiting if it held a million.
+/// A hash table that is split into shards, so that each rehash is short. Rehashing a million elements at once would
+/// delay the failure detector.
 template <typename Table>
 class sharded {
  public:
@@ -27,7 +27,8 @@ class sharded {
  private:
   static constexpr std::size_t shard_count = 64;
 
-  /// The first shard gets twice as many elements as the last. Equal shards would all grow at the same moment.
+  /// Maps a hash to a shard, unevenly on purpose: the first shard gets twice as many elements as the last. Shards of
+  /// equal size would all rehash at the same moment.
   [[nodiscard]] static std::size_t index_of(std::uint64_t hash) noexcept {
     constexpr std::uint64_t range = 1U << 16U;
     const std::uint64_t position = (hash >> 8U) % range;  // Boost's tables use the lowest byte and the highest bits

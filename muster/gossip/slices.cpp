@@ -1,5 +1,6 @@
-// The work that grows with the number of an origin's registrations: dropping them, installing a snapshot of them, and
-// moving this node's own to its new incarnation. It is done in slices, so that the driver stays responsive.
+// Three jobs take time in proportion to the number of an origin's registrations: dropping them, installing a snapshot,
+// and moving this node's registrations to a new incarnation. They run in bounded steps (*slices*), so that the driver
+// stays responsive.
 
 #include <algorithm>
 #include <limits>
@@ -25,7 +26,7 @@ void replicator::state::drop_some(origin_record& retired, std::size_t count_max)
   table_.drop_retired(retired, count_max, &moving);
   origin_record& own = *table_.find(self_.node);
   for (registration& moved : moving) {
-    // Other origins may have used up the room since this registration was made.
+    // The registration may no longer fit, because other origins count towards the same limits.
     if (table_.rejection_reason(own, moved.key.view(), moved.entry).empty()) {
       apply_own({std::move(moved), /*removes=*/false});
     }

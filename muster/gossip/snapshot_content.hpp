@@ -9,8 +9,8 @@
 
 namespace muster::gossip {
 
-/// The registrations of a received snapshot. They stay in their chunks, because joining or freeing a million at once
-/// would keep the failure detector waiting.
+/// The registrations of a received snapshot. They stay in their chunks, because concatenating or freeing a million
+/// registrations at once would delay the failure detector.
 class snapshot_content {
  public:
   snapshot_content() = default;
@@ -35,7 +35,7 @@ class snapshot_content {
 
  private:
   std::list<std::vector<registration>> parts_;
-  std::size_t next_{0};  ///< in the first part
+  std::size_t next_{0};  ///< the index of the next registration in `parts_.front()`
   std::size_t size_{0};
 };
 

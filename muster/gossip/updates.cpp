@@ -32,7 +32,8 @@ void replicator::state::handle(const origin_id& from, const update& update, inst
 void replicator::state::handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
   // Ignore updates about this node itself, and about origins that are not known members.
   if (!check_is_known_peer(from, part.origin, part.after.version)) return;
-  if (installations_.contains(part.origin.node)) return;  // its end requests the later operations
+  // Ignore updates while a snapshot is being installed. `install_some` requests them afterwards.
+  if (installations_.contains(part.origin.node)) return;
   const version local_version = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
     request_if_newer(from, part.origin, part.after.version, now);
@@ -73,7 +74,8 @@ void replicator::state::install_snapshot(const origin_id& from, const origin_id&
   if (snapshot_summary.version <= local_version && !replaces_incomplete_copy) return;
   if (record == nullptr) record = &table_.open(origin);
   snapshot_receiver_.drop(origin.node);
-  // The origin's registrations probably change while a large snapshot is sent and installed.
+  // The origin's registrations probably change while a large snapshot is sent and installed. So request the later
+  // operations afterwards.
   const bool is_large = content.size() + record->stored.count > slice_size();
   installations_.emplace(origin.node, installation{from, /*asks_for_later_operations=*/is_chunked || is_large});
   table_.begin_install(*record, std::move(content), snapshot_summary);

@@ -5,13 +5,14 @@
 namespace muster::links {
 namespace {
 
-// The first byte of a message.
+// The bits of a message's first byte.
 constexpr std::uint8_t slot_bits = slot_count - 1;
 constexpr std::uint8_t new_heading_bit = 0x20;
 constexpr std::uint8_t credit_bit = 0x40;
 constexpr std::uint8_t record_bit = 0x80;
 
-/// Any choice is correct, so this looks only at the bytes that are most likely to differ.
+/// Hashes a heading to a cache slot. A collision only wastes space, so this hashes just the bytes that are most likely
+/// to differ.
 std::size_t slot_for(const heading& to) noexcept {
   std::size_t hash = to.incarnation + 3 * to.name.size();
   if (!to.path.empty()) hash += 4 * std::size_t{static_cast<std::uint8_t>(to.path.back())};

@@ -15,10 +15,10 @@ namespace muster::links {
 
 inline constexpr std::size_t path_bytes_max = 4096;
 inline constexpr std::size_t name_bytes_max = 1024;
-/// How many different headings a batch remembers at a time.
+/// How many headings (see `heading`) a batch caches, so that later messages can refer to them by slot number.
 inline constexpr std::size_t slot_count = 32;
 inline constexpr std::size_t batch_messages_max = 1024;
-/// A batch of this size takes no further message. A message with more content travels in pieces.
+/// A batch is full at this size. A message whose content is larger is sent in pieces.
 inline constexpr std::size_t full_batch_bytes = std::size_t{16} * 1024;
 
 /// The receiver of a message, and the name of the message's type.
@@ -33,11 +33,12 @@ struct heading {
 struct message {
   heading to;
   byte_view content;
-  bool has_credit{false};  ///< its sender keeps the receiver's pace, so a full mailbox takes it; see `pace`
-  byte_view record{};      ///< empty unless it is a request or has a trace; the link does not read it
+  bool has_credit{false};  ///< sent within the flow control window (`pace`), so even a full mailbox accepts it
+  byte_view record{};      ///< opaque metadata of a request or a trace; empty for other messages
 };
 
-/// Encodes messages as a *batch*. A batch spells out each heading once, and can be read without any other batch.
+/// Encodes messages as a *batch*. A repeated heading is replaced by its slot number. Each batch can be decoded on its
+/// own.
 class batch_writer {
  public:
   /// The heading must be within the limits above.
@@ -52,7 +53,7 @@ class batch_writer {
   }
 
  private:
-  /// Where `out_` has a heading. Its name follows its path.
+  /// The position of a cached heading in `out_`. The name is stored after the path.
   struct slot {
     std::uint64_t incarnation{0};
     std::uint32_t path_offset{0};
@@ -69,7 +70,7 @@ class batch_writer {
 
   bytes out_;
   std::size_t count_{0};
-  std::uint32_t used_slots_{0};  // one bit for each
+  std::uint32_t used_slots_{0};  // one bit for each slot
   std::array<slot, slot_count> slots_{};
 };
 

@@ -32,7 +32,7 @@ bool bulk_queue::holds_back(const message& item, const ordering& order) const {
 }
 
 std::size_t bulk_queue::add(const message& item, const ordering& order) {
-  // A large message gets a batch of its own, because a receiver refuses a batch that is too large as a whole.
+  // A large message gets a batch of its own, because a receiver rejects all messages of an oversized batch.
   if (item.content.size() > full_batch_bytes) seal();
   if (open_.count() == 0) batches_.emplace_back();
   auto path = paths_.find(item.to.path);

@@ -8,8 +8,8 @@
 
 namespace muster::links {
 
-/// Decides how many bytes of large messages may be on their way. A small message waits behind those, so the window
-/// grows only while they cause little delay, as in LEDBAT (RFC 6817).
+/// The congestion window for large messages: it limits how many of their bytes are in flight. Small messages wait
+/// behind those bytes, so the window grows only while the queueing delay is low, as in LEDBAT (RFC 6817).
 class bulk_window {
  public:
   static constexpr std::size_t piece_bytes = std::size_t{8} * 1024;
@@ -17,7 +17,7 @@ class bulk_window {
   [[nodiscard]] bool is_open() const noexcept { return used_bytes_ < size_bytes_; }
 
   void handle_queued(std::size_t byte_count, instant now) noexcept {
-    // What the line could take a while ago says little.
+    // Reset the window after an idle period, because the available bandwidth may have changed.
     if (used_bytes_ == 0 && now > last_ack_ + memory) *this = {};
     used_bytes_ += byte_count;
   }

@@ -9,7 +9,8 @@ namespace muster::links {
 namespace {
 
 constexpr std::uint64_t marks_per_window = 4;
-/// The other node may drop a mark, or give up its direction of the link. So a waiting sender repeats its mark.
+/// How often a waiting sender repeats its mark. The other node may drop a mark, or lose the credit when it gives up its
+/// direction of the link.
 constexpr duration mark_interval = std::chrono::seconds{1};
 constexpr duration mark_all_interval = std::chrono::milliseconds{20};
 constexpr std::size_t paces_max = 16'384;
@@ -31,7 +32,7 @@ std::optional<progress> decode_progress(byte_view input) {
 std::optional<progress> pace::handle_sent(std::size_t size_bytes) noexcept {
   ++sent_.count;
   sent_.size_bytes += size_bytes;
-  // The first mark asks for the capacity.
+  // Send a mark after the very first message, because the credit for it reports the mailbox's capacity.
   const bool is_due = marked_.count == 0 || (sent_.count - marked_.count) * marks_per_window >= window_ ||
                       (sent_.size_bytes - marked_.size_bytes) * marks_per_window >= bytes_max;
   if (!is_due) return std::nullopt;
@@ -70,7 +71,7 @@ pace* pace_table::find(std::string_view path) {
 pace& pace_table::find_or_add(std::string_view path) {
   if (pace* const known = find(path)) return *known;
   if (paces_.size() >= paces_max) {
-    // An actor without a pace gets a new window. So forget first those that are not behind.
+    // An actor whose pace is evicted gets a whole new window. So first evict the paces that await no credit.
     boost::unordered::erase_if(paces_, [](const auto& entry) { return !entry.second.awaits_credit(); });
     if (paces_.size() > paces_max / 2) paces_.clear();
     backlog_bytes_ = 0;

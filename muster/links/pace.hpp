@@ -16,13 +16,13 @@
 
 namespace muster::links {
 
-/// How much a node has sent to one actor. As a *mark* it follows those messages through the actor's mailbox. It then
-/// comes back as *credit*.
+/// How much a node has sent to one remote actor, for flow control. The node sends this as a *mark*, which follows the
+/// messages through the actor's mailbox. The other node then returns it as *credit*.
 struct progress {
-  std::uint64_t pace{0};  ///< tells this `pace` from earlier ones for the same path
+  std::uint64_t pace{0};  ///< distinguishes this `pace` from earlier ones for the same path
   std::uint64_t count{0};
   std::uint64_t size_bytes{0};
-  std::uint64_t capacity{0};  ///< in credit: that of the actor's mailbox, or 0 if it has none
+  std::uint64_t capacity{0};  ///< set in credit: the capacity of the actor's mailbox, or 0 if it has none
 
   friend bool operator==(const progress&, const progress&) = default;
 };
@@ -30,14 +30,16 @@ struct progress {
 [[nodiscard]] bytes encode(const progress& value);
 [[nodiscard]] std::optional<progress> decode_progress(byte_view input);
 
-/// Lets a node follow the pace of one actor of another node: it has room while few of its messages are unhandled.
+/// Credit-based flow control for the messages to one remote actor. Senders have *room* while the messages that the
+/// actor has not handled yet fit into a window.
 class pace {
  public:
   static constexpr std::uint64_t count_max = 4096;
   static constexpr std::uint64_t bytes_max = std::uint64_t{4} * 1024 * 1024;
-  /// The limit until the first credit has named the mailbox's capacity.
+  /// The size of the window until the first credit reports the mailbox's capacity.
   static constexpr std::uint64_t first_count_max = 1024;
-  /// Room is not reserved, so this many senders that have seen it at once still have credit.
+  /// How many messages beyond the window still have credit. `has_room` reserves nothing, so several senders may see the
+  /// same room at once.
   static constexpr std::uint64_t spare_count = 64;
   /// The memory that a waiting message needs besides its content.
   static constexpr std::uint64_t overhead_bytes = 256;
@@ -54,7 +56,7 @@ class pace {
     return sent_.size_bytes - handled_.size_bytes + (sent_.count - handled_.count) * overhead_bytes;
   }
 
-  /// These three return a mark if one must be sent now.
+  /// Each of these three functions returns a mark if the caller must send one now.
   [[nodiscard]] std::optional<progress> handle_sent(std::size_t size_bytes) noexcept;
   [[nodiscard]] std::optional<progress> handle_waiting(instant now) noexcept;
   [[nodiscard]] std::optional<progress> mark_last_message() noexcept;
@@ -65,12 +67,14 @@ class pace {
   progress marked_;
   progress handled_;
   std::uint64_t window_{first_count_max};
-  /// It never falls, because a sender may have seen room just before the window shrank.
+  /// Messages have credit until `sent_.count` reaches this limit. The limit never falls, because a sender may have seen
+  /// room just before the window shrank.
   std::uint64_t credit_end_{first_count_max + spare_count};
   std::optional<instant> waits_since_;
 };
 
-/// The paces of a link, by the actor's path. An actor has one from the first time that a sender asks for its room.
+/// The flow control state of a link: one `pace` for each actor path. A pace is created when a sender first asks whether
+/// the actor has room.
 class pace_table {
  public:
   /// The result is valid until the next call of `find_or_add` or `clear`.
@@ -81,12 +85,13 @@ class pace_table {
     backlog_bytes_ = 0;
   }
 
-  /// These two call the functions of a pace of this table, and keep `backlog_bytes` current.
+  /// These two functions forward to `target`, which must be in this table, and update `backlog_bytes`.
   [[nodiscard]] std::optional<progress> handle_sent(pace& target, std::size_t size_bytes) noexcept;
   void handle_credit(pace& target, const progress& credit) noexcept;
-  /// The sum for all paces. It includes handled messages that no mark has followed.
+  /// The total backlog of all paces. A handled message still counts until credit for it has arrived.
   [[nodiscard]] std::uint64_t backlog_bytes() const noexcept { return backlog_bytes_; }
-  /// Returns the marks for those messages, with their paths, unless it has done so a moment ago.
+  /// Returns a path and a mark for each pace that has sent messages since its last mark. It is rate-limited, and
+  /// returns nothing if it is called again too soon.
   [[nodiscard]] std::vector<std::pair<std::string_view, progress>> mark_all(instant now);
 
  private:

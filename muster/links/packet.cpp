@@ -3,7 +3,7 @@
 namespace muster::links {
 namespace {
 
-// The first byte of a packet.
+// The bits of a packet's first byte.
 constexpr std::uint8_t kind_bits = 0x03;
 constexpr std::uint8_t wants_ack_bit = 0x04;
 constexpr std::uint8_t forgotten_bit = 0x08;

@@ -10,7 +10,7 @@
 
 namespace muster::links {
 
-/// The most packets that a sender has sent and that are not acknowledged.
+/// The maximum number of unacknowledged packets that a sender has in flight.
 inline constexpr std::size_t packets_in_flight_max = 1024;
 /// The `refusal::reason` for a batch that is malformed or too large. The link's owner defines the other reasons.
 inline constexpr std::uint8_t unreadable = 3;
@@ -25,12 +25,12 @@ struct refusal {
   friend bool operator==(const refusal&, const refusal&) = default;
 };
 
-/// What has become of the packets in the other direction. It carries the refusals itself, so that a sender never learns
-/// that a packet has arrived without learning what was refused.
+/// Acknowledges the packets of the opposite direction. It includes the refusals, so that a sender never learns that a
+/// packet has arrived without also learning which of its messages were refused.
 struct acknowledgement {
   std::uint64_t epoch{0};         ///< 0 if no packet has arrived
-  std::uint64_t next{0};          ///< all packets before this one are done
-  std::uint64_t gap_in_round{0};  ///< if not 0, a packet of this round has shown that earlier ones are missing
+  std::uint64_t next{0};          ///< all packets before this one have been processed
+  std::uint64_t gap_in_round{0};  ///< the round in which the receiver has detected a gap, or 0
   bool is_forgotten{false};       ///< the receiver has no record of packets that it has acknowledged
   std::vector<refusal> refusals{};
 
@@ -41,14 +41,14 @@ enum class body_kind : std::uint8_t { none, batch, piece, last_piece };
 
 struct packet {
   std::uint64_t epoch{0};   ///< rises when the sender gives up; the numbers then begin at 0 again
-  std::uint64_t round{0};   ///< rises when the sender goes back to its oldest packet; never 0
+  std::uint64_t round{0};   ///< rises when the sender retransmits from its oldest packet; never 0
   std::uint64_t oldest{0};  ///< the first packet for which the sender lacks an acknowledgement
   std::uint64_t number{0};  ///< without a body: the number of the next packet that has one
   bool wants_ack{false};
   body_kind kind{body_kind::none};
   byte_view body{};
   acknowledgement ack{};
-  bool has_records{false};  ///< both ends read `message::record`
+  bool has_records{false};  ///< both ends support `message::record`
 };
 
 void encode(const packet& content, byte_writer& out);

@@ -9,13 +9,14 @@
 namespace muster::links {
 namespace {
 
-/// A packet counts as at least this large, so that many small ones are acknowledged soon and kept in bounds.
+/// Each packet counts as at least this many bytes, so that the two limits below also bound the number of packets.
 constexpr std::size_t packet_bytes_min = 512;
 constexpr std::size_t unacknowledged_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t early_bytes_max = std::size_t{1024} * 1024;
-/// An acknowledgement with this many refusals covers no further packet, so that it fits into any frame.
+/// Once an acknowledgement has this many refusals, it stops before the next packet that has any. This keeps it small
+/// enough for any frame.
 constexpr std::size_t refusals_per_ack = 256;
-/// With this many refusals that the sender does not know, the receiver takes no further packet.
+/// The receiver stops accepting packets while it holds this many refusals that the sender has not confirmed.
 constexpr std::size_t refusals_max = 65'536;
 
 std::size_t cost_of(byte_view body) noexcept { return std::max(body.size(), packet_bytes_min); }
@@ -40,9 +41,10 @@ std::optional<byte_view> receiver::handle_packet(const packet& arrived) {
   }
   const bool is_probe = arrived.kind == body_kind::none && arrived.wants_ack;
   if (std::erase_if(refusals_, [&](const refusal& known) { return known.packet < arrived.oldest; }) != 0) {
-    must_acknowledge_ = must_acknowledge_ || !refusals_.empty();  // they may not have fitted into the last one
+    // The remaining refusals may not have fitted into the last acknowledgement.
+    must_acknowledge_ = must_acknowledge_ || !refusals_.empty();
   }
-  // An acknowledgement that answers another would go on forever.
+  // Never acknowledge a bare acknowledgement, or the exchange would go on forever.
   if (arrived.kind == body_kind::none && !is_probe) return std::nullopt;
 
   if (arrived.oldest > next_) is_forgotten_ = true;

@@ -10,10 +10,10 @@
 
 namespace muster::links {
 
-/// Adds the message at this position of a batch to `refusals`, whose positions so far are lower.
+/// Appends a refusal of `count` messages, starting at `position` in a batch. Call it in ascending order of positions.
 void add_refusal(std::vector<refusal>& refusals, std::uint64_t position, std::uint8_t reason, std::uint64_t count = 1);
 
-/// One direction of a link, at its end. It hands out each batch once, in order. It does no I/O and is not thread-safe.
+/// The receiving end of a link. It returns each batch once, in order. It does no I/O and is not thread-safe.
 ///
 ///     for (auto batch = in.handle_packet(packet); batch; batch = in.handle_delivered(refusals)) deliver(*batch);
 ///
@@ -25,12 +25,12 @@ class receiver {
   explicit receiver(std::size_t batch_bytes_max) noexcept : batch_bytes_max_{batch_bytes_max} {}
 
   [[nodiscard]] std::optional<byte_view> handle_packet(const packet& arrived);
-  /// `refusals` need no `packet`.
+  /// Call this after delivering a batch. Returns the next batch, if any. `refusal::packet` need not be set.
   [[nodiscard]] std::optional<byte_view> handle_delivered(const std::vector<refusal>& refusals);
-  /// An acknowledgement that has waited for a packet in the other direction waits no longer.
+  /// Makes a delayed acknowledgement due, so that it no longer waits to be piggybacked on an outgoing packet.
   void handle_tick() noexcept { must_acknowledge_ = owes_ack(); }
 
-  /// For a packet that is about to be sent.
+  /// Returns the acknowledgement to put into an outgoing packet, and counts it as sent.
   [[nodiscard]] acknowledgement take_ack();
   /// Whether an acknowledgement is due even if there is nothing else to send.
   [[nodiscard]] bool must_acknowledge() const noexcept { return must_acknowledge_; }
@@ -44,10 +44,10 @@ class receiver {
   };
 
   void keep_early(const packet& arrived);
-  /// Takes the body of the packet `next_`, and then those that have arrived early, until a batch is complete.
+  /// Processes the body of packet `next_`, and then the packets that arrived out of order, until a batch is complete.
   [[nodiscard]] std::optional<byte_view> take(body_kind kind, byte_view body);
   [[nodiscard]] std::optional<byte_view> take_early();
-  /// Returns the batch if this completes it. Otherwise the packet is done.
+  /// Returns the batch if this body completes one. Otherwise advances to the next packet.
   [[nodiscard]] std::optional<byte_view> assemble(body_kind kind, byte_view body);
   void finish_packet(const std::vector<refusal>& refusals);
 
@@ -56,11 +56,11 @@ class receiver {
   std::uint64_t next_{0};
   std::map<std::uint64_t, early_packet> early_;
   std::size_t early_bytes_{0};
-  early_packet current_;  // the packet `next_` while it is delivered; has its body only if it arrived early
+  early_packet current_;  // packet `next_` during its delivery; `body` is set only if it arrived out of order
   std::size_t current_bytes_{0};
   bytes pieces_;
   bool has_too_many_pieces_{false};
-  std::vector<refusal> refusals_;  // those that the sender may not know, in order
+  std::vector<refusal> refusals_;  // the refusals that the sender has not confirmed yet, in order
 
   std::uint64_t gap_in_round_{0};
   std::uint64_t gap_end_{0};

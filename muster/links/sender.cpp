@@ -51,7 +51,7 @@ std::optional<packet> sender::poll_packet(instant now) {
   packet out = empty_packet();
   if (may_send()) {
     if (!bulk_.empty() && window_.is_open()) queue_piece(now);
-    // While packets wait, the open batch goes on filling.
+    // Seal the open batch only when no other packet waits, so that it collects as many messages as possible.
     if (!has_unsent()) seal();
   }
   if (may_send() && has_unsent()) {
@@ -59,7 +59,8 @@ std::optional<packet> sender::poll_packet(instant now) {
     held.sent_at = now;
     out.kind = held.kind;
     out.body = held.body();
-    out.wants_ack = held.kind != body_kind::batch;  // `window_` needs the true delay
+    // Request an immediate acknowledgement for a piece, because `window_` measures the round-trip time.
+    out.wants_ack = held.kind != body_kind::batch;
     if (next_ == never_sent_) bytes_in_flight_ += out.body.size();
     never_sent_ = std::max(never_sent_, ++next_);
   } else if (owes_probe_ || owes_oldest_) {
@@ -90,7 +91,7 @@ void sender::handle_ack(const acknowledgement& ack, instant now) {
     release_oldest(std::move(refusals), now);
   }
   owes_oldest_ = owes_oldest_ || !ack.refusals.empty();
-  // Packets of earlier rounds report the same gap, so it is filled only once.
+  // Retransmit only for a gap in the current round. A gap in an earlier round has already caused a retransmission.
   if (ack.gap_in_round == round_) {
     ++round_;
     next_ = oldest_;
@@ -115,10 +116,10 @@ void sender::release_oldest(std::vector<refusal> refusals, instant now) {
   has_probed_ = false;
 }
 
-// --- silence ---
+// --- timeouts and lost connections ---
 
 void sender::handle_connection_lost() noexcept {
-  // Only once, or each probe to a closed port would cause the next.
+  // Probe early only once. Otherwise each probe to a closed port would fail and trigger the next one.
   suspects_loss_ = !has_probed_ && !is_idle();
 }
 

@@ -154,19 +154,21 @@ void participant::protocol::handle_leave(instant now) {
   }
   announce_departure(self_, claim_state::left);
 
-  // A process that has not answered a `hello` yet may still admit us. The farewell follows on the same connection.
+  // A process that has not answered our `hello` yet may still add us as a member. So send it a farewell, which follows
+  // the `hello` on the same connection.
   const auto called = seeds_.called_non_members();
   const message farewell{
       .from = header_to(incarnation{}), .body = gossip{}, .news = {final_claim(*self_, claim_state::left)}};
   for (const std::string& address : called) post(/*to=*/nullptr, address, traffic::bulk, encode(farewell));
-  // The pinged members may be about to leave too, and then pass nothing on. So a small cluster hears it at first hand.
+  // The pinged members may be about to leave too, and would then not gossip our leave. So in a small cluster, tell
+  // every member directly.
   table_.for_each([&](slot index) {
     if (index == member_table::self || table_.size() > farewells_max || !is_eligible(index)) return;
     send(table_.at(index).member, gossip{}, traffic::gossip, farewell.news.front());
   });
 
   continue_leave();
-  // A member that has never heard of us does not know where to confirm.
+  // A member that does not know us has no address for its confirmation. So wait only for those that know us, if any do.
   const auto knows_us = [&](const member_ptr& member) { return table_.at(table_.find(*member)).knows_us; };
   if (std::ranges::any_of(leave_->unconfirmed, knows_us)) std::erase_if(leave_->unconfirmed, std::not_fn(knows_us));
   run_timers();

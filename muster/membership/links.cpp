@@ -1,4 +1,5 @@
-// Finds the members that this process cannot reach although other members can. Indirect probes keep them alive.
+// *Link checks* find the members that this process cannot reach although other members can. The failure detector does
+// not report such members, because they answer indirect probes.
 
 #include "muster/membership/protocol.hpp"
 

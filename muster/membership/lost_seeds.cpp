@@ -6,7 +6,7 @@ namespace muster::membership {
 namespace {
 
 constexpr duration seed_call_interval = std::chrono::milliseconds{200};
-/// About so many members call in each interval, however large the cluster is.
+/// About this many members contact the lost seeds in each interval, however large the cluster is.
 constexpr std::size_t seed_callers = 4;
 
 }  // namespace
@@ -20,7 +20,8 @@ void lost_seeds::handle_own_call(const std::string& address) {
   if (found != seeds_.end() && found->second.member_address == address) found->second = {};
 }
 
-// If a new process has the port already, it ignores the probes for the old one, which then take seconds to fail.
+// A seed counts as lost as soon as its connection breaks. If a new process already has the port, it ignores the probes
+// for the old process, so the failure detector would take seconds.
 void lost_seeds::handle_connection_lost(std::string_view member_address, instant now) {
   for (auto& [address, answer] : seeds_) answer.has_lost_connection |= answer.member_address == member_address;
   review(now);

@@ -11,33 +11,35 @@
 
 namespace muster::membership {
 
-/// Says when to call the seeds that are no reachable members. A seed that starts again knows no member, and takes
-/// itself for a cluster of one until it is called.
+/// Decides when to send a `hello` to the *lost* seeds: those that are not currently reachable members. A restarted seed
+/// knows no member, and acts as a cluster of one until a member contacts it.
 class lost_seeds {
  public:
-  /// So long may a call take up the room for pending hellos.
+  /// How long an unanswered hello to a lost seed counts towards the limit of pending hellos.
   static constexpr duration call_lifetime = std::chrono::seconds{2};
 
   explicit lost_seeds(const member_table& table) : table_{table} {}
 
   void add(const std::string& address) { seeds_.try_emplace(address, last_answer{address}); }
-  /// A call to this seed has reached the caller itself. It is not called again unless it has also led to another
-  /// member.
+  /// Records that a hello to this seed has reached our own process. The seed is not contacted again, unless another
+  /// member has also answered at its address.
   void handle_own_call(const std::string& address);
-  /// The seed may be another name for `member_address`, which is empty if the answer was a refusal.
+  /// Records that the member at `member_address` has answered a hello to the seed `address`. The two differ if the seed
+  /// is an alias. `member_address` is empty if the answer was a refusal.
   void handle_answer(const std::string& address, std::string_view member_address);
   void handle_connection_lost(std::string_view member_address, instant now);
-  /// Call it when this process has joined, and when a member has become unreachable or has gone.
+  /// Schedules hellos if any seed is lost. Call it when this process has joined, and when a member has become
+  /// unreachable, has left or was removed.
   void review(instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return next_call_; }
-  /// The addresses that this member calls now.
+  /// Returns the seeds to which this member should send a hello now.
   [[nodiscard]] std::vector<std::string> take_due(prng& random, instant now);
 
  private:
   struct last_answer {
-    std::string member_address{};     ///< before the first answer, the seed itself
-    bool has_lost_connection{false};  ///< since then
+    std::string member_address{};     ///< the member that answered; initially the seed's address
+    bool has_lost_connection{false};  ///< the connection to that member has broken since its answer
   };
 
   [[nodiscard]] std::vector<std::string> addresses() const;

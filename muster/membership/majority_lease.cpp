@@ -58,7 +58,7 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
 template <typename Agrees>
 bool majority_lease::is_backed_by_established(const Agrees& agrees) const {
   if (is_self_established_) return false;
-  std::size_t votes_for = 0;  // without this participant's own vote, which would break a tie on either side
+  std::size_t votes_for = 0;  // our own vote is left out, because a newcomer on each side could break a tie
   std::size_t votes_against = absent_voters_.size();
   for (const auto& [index, entry] : voters_) {
     if (entry.is_stopped) continue;
@@ -79,8 +79,9 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
   // members (like Raft's joint consensus: Ongaro, Ousterhout, USENIX ATC 2014, section 6). If no member is known to be
   // established, for example when all start together, every vote is required.
   if (knows_established()) {
-    // A newcomer counts its own vote among the established, so it serves where these are tied. Once the other half is
-    // removed, nothing else can break the tie, so the established members then follow that newcomer.
+    // A newcomer adds its own vote to those of the established members, so it serves even if they are split in half.
+    // Once the other half is removed, nothing else can break that tie. So the established members then win the tie if a
+    // newcomer agrees with them.
     const bool follows_newcomer =
         is_self_established_ && !absent_voters_.empty() && std::ranges::any_of(voters_, [&](const auto& entry) {
           return !entry.second.is_established && entry.second.has_answered && agrees(entry.second);
@@ -88,8 +89,8 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
     return is_majority(voter_set::established, agrees, follows_newcomer ? tie_break::wins : own_tie_break()) &&
            is_majority(voter_set::all, agrees, own_tie_break());
   }
-  // The only established members may have been removed before this participant could meet them, so that it can never
-  // outvote them. It then follows the others, if those outnumber them.
+  // All established members may have been removed before this participant met them, so it can never outvote them. In
+  // that case, the members that have answered must outnumber the removed ones.
   const auto answering_count = std::ranges::count_if(
       voters_, [](const auto& entry) { return entry.second.has_answered && !entry.second.is_stopped; });
   if (!absent_voters_.empty() && std::cmp_less_equal(answering_count, absent_voters_.size())) return false;
@@ -243,7 +244,7 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 // --- decisions ---
 
 instant majority_lease::established_at() const {
-  // Only the present members count, or jobs that come and go would keep the others newcomers for ever.
+  // Use only the join times of current members. Otherwise short-lived jobs would keep the others newcomers for ever.
   instant since = stable_since_;
   for (const auto& [index, entry] : voters_) since = std::max(since, entry.added_at);
   return since + majority_delay_;

@@ -41,13 +41,15 @@ class majority_lease {
   /// another member has reached it meanwhile.
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
-  /// Call this when the member's host refuses a connection, which shows that the process has ended. Calls within one
-  /// lease after `add` do not suffice, because the connection attempt may date from before the member started. When
-  /// that lease has passed, `update` asks for one more probe, whose refusal needs no relay to confirm it.
+  /// Call this when the member's host refuses a connection, which shows that the process has exited.
+  ///
+  /// A refusal within one lease after `add` is not enough, because the connection attempt may date from before the
+  /// member started. When that lease has passed, `update` asks for one more probe. If that probe is refused too, no
+  /// relay has to confirm the refusal.
   void set_stopped(slot index, instant now);
-  /// Whether a refusal at the member's address shows that its process has ended. That needs an earlier answer from the
-  /// member at that address, to this participant or to one that has confirmed the refusal. Otherwise the address may
-  /// lead to another machine from here.
+  /// Whether a refused connection proves that the member's process has exited. It does only if the member has answered
+  /// at this address before, either to this participant or to a relay that has confirmed the refusal. Otherwise the
+  /// address may lead to a different machine when it is used from this host.
   [[nodiscard]] bool trusts_refusal(slot index) const {
     return voters_.at(index).has_answered || voters_.at(index).has_refused;
   }
@@ -56,18 +58,19 @@ class majority_lease {
     return !voters_.at(index).is_stopped && !voters_.at(index).has_refused_early;
   }
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
-  /// The member's address has refused a connection, whether or not that is trusted.
+  /// Records that a connection to the member was refused, regardless of `trusts_refusal`.
   void handle_closed_port(slot index) { voters_.at(index).has_closed_port = true; }
-  /// True if the member's process has ended, or probably ended during its join: it is younger than this participant,
-  /// has never answered, and its port is closed. Such a member forces no other one out of the cluster. But without
-  /// proof of its end, it still counts against serving until it is removed.
+  /// Whether to ignore the member when deciding which side of a partition must leave the cluster. That is the case if
+  /// its process has exited, or has probably exited while joining: it started after this participant, has never
+  /// answered, and its port is closed. Without proof of its exit, the member still counts as a vote against serving
+  /// until it is removed.
   [[nodiscard]] bool is_on_no_side(slot index) const;
   /// Whether `update` has reported this member as silenced, and that still holds.
   [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
 
-  /// Whether this participant is no newcomer any more; see `voter::is_established`.
+  /// Whether this participant is established, that is, no longer a newcomer; see `voter::is_established`.
   [[nodiscard]] bool is_self_established() const noexcept { return is_self_established_; }
-  /// The member has said that `is_self_established` is true there.
+  /// Records that the member has reported itself as established.
   void set_says_established(slot index) { voters_.at(index).says_established = true; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
@@ -115,7 +118,7 @@ class majority_lease {
     bool is_established{false};
     bool says_established{false};
     bool has_answered{false};
-    bool has_refused{false};  ///< `set_stopped` was called since it was last found reachable
+    bool has_refused{false};  ///< `set_stopped` was called since the member last became reachable
     bool has_closed_port{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
@@ -126,8 +129,8 @@ class majority_lease {
     std::optional<instant> unreachable_since;
   };
   /// An established member that was removed while this participant had no majority. It may still be alive on the other
-  /// side of a split, so it counts as a vote against this participant, until this has a majority even so, or has
-  /// outvoted it.
+  /// side of a split, so it counts as a vote against this participant. It stops counting when this participant has a
+  /// majority despite that vote, or has outvoted the member (see `vote_ledger`).
   struct absent_voter {
     std::string name;
     std::string address;
@@ -141,12 +144,12 @@ class majority_lease {
   [[nodiscard]] bool started_long_before_us(const member& member) const noexcept;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
-  /// Requires a majority in both `voter_set`s, with `own_tie_break`. Unless `knows_established`, all must agree.
-  /// `is_backed_by_established` is enough in either case.
+  /// Whether enough members agree. `is_backed_by_established` is always enough. Otherwise a majority is required in
+  /// both `voter_set`s, with `own_tie_break` for ties. If no established member is known, all members must agree.
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
-  /// Whether this participant is a newcomer, and the members that agree and say that they are established outnumber all
-  /// members that disagree.
+  /// True only for a newcomer. Counts the members that agree and have reported themselves as established, and returns
+  /// whether they outnumber all members that disagree.
   template <typename Agrees>
   [[nodiscard]] bool is_backed_by_established(const Agrees& agrees) const;
   /// Whether this participant is established itself, or knows an established member.

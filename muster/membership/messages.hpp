@@ -106,11 +106,12 @@ enum class hello_purpose : std::uint8_t {
   compare,    ///< answered by `digest`
 };
 
-/// Marks a call to an address that is no seed, but where a member was last seen. Another cluster may be there now.
+/// Part of a `hello` to the last known address of a lost member, rather than to a seed. Another cluster may use that
+/// address by now, so these keys let the receiver check that it belongs to the sender's cluster.
 struct search {
-  std::uint64_t lost_key{0};           ///< that member's `identity_key`, or 0
+  std::uint64_t lost_key{0};           ///< the lost member's `identity_key`, or 0
   std::uint64_t lost_name{0};          ///< the `identity_key` of its name with incarnation 0, or 0
-  std::vector<std::uint64_t> seeds{};  ///< the same for each of the sender's seeds
+  std::vector<std::uint64_t> seeds{};  ///< the `identity_key`, with incarnation 0, of each of the sender's seeds
   friend bool operator==(const search&, const search&) = default;
 };
 /// Introduces the sender. The receiver adds it as a member or answers `refused`.

@@ -100,14 +100,14 @@ struct options {
   /// Lets the simulated processes of a test share their `member` objects, to save memory. May be null.
   member_pool* pool{nullptr};
 
-  /// A seed that starts founds no cluster for this long while another seed has accepted its connection, but has not
-  /// answered. The default is the time after which the other members would give that seed up.
+  /// How long a starting seed waits for another seed that has accepted its connection but has not answered. Meanwhile
+  /// it does not bootstrap a new cluster. The default is the time that members need to detect a silent member.
   duration silent_seed_timeout{std::chrono::seconds{5}};
-  /// If set, only these of `seeds` are the operator's. The others are addresses of members from before a rejoin, which
-  /// another cluster may have taken since.
+  /// If set, the subset of `seeds` that the operator has configured. The other seeds are addresses of members from
+  /// before a rejoin, which another cluster may have taken since.
   std::optional<std::vector<std::string>> configured_seeds{};
   bool may_be_seed{false};      ///< a running cluster may have this address as a seed; see `seed_wait`
-  bool may_form_cluster{true};  ///< until `participant::set_may_form_cluster` is called
+  bool may_form_cluster{true};  ///< the initial value for `participant::set_may_form_cluster`
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.

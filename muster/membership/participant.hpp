@@ -50,7 +50,8 @@ class participant {
   /// The host of `address` refused a connection, so no process listens there. If all indirect probes are refused too,
   /// the member becomes unreachable immediately.
   void handle_connection_refused(std::string_view address, instant now);
-  /// A process listens at `address`. A seed that is joining waits for its answer; see `options::silent_seed_timeout`.
+  /// Reports that a process listens at `address`. If this participant is a seed and is still joining, it waits for that
+  /// process to answer; see `options::silent_seed_timeout`.
   void handle_connection_accepted(std::string_view address, instant now);
   /// While this is false, a joining participant keeps calling its seeds, and joins only a process that answers. It
   /// neither starts a cluster alone, nor lets another process join it.

@@ -18,14 +18,15 @@
 
 namespace muster::membership {
 
-/// The probes and link checks that a participant has under way, and the members that it probes next. The caller sends
-/// the messages and sets the timeouts. A member is the target of at most one `probe`. Internal to this folder.
+/// Tracks a participant's pending probes and link checks, and chooses the members to probe next. The caller sends the
+/// messages and sets the timeouts. A member is the target of at most one `probe`. Internal to this folder.
 class probe_table {
  public:
   using slot = member_table::slot;
 
   /// A member that was asked to probe a target for us. `reply` is `refused` if the target's host refused the relay's
-  /// connection and the relay trusts that, and `relay_down` if the relay's host refused our connection.
+  /// connection, and the relay takes that as proof that the target has exited. It is `relay_down` if the relay's host
+  /// refused our connection.
   struct relay {
     enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
 
@@ -41,7 +42,7 @@ class probe_table {
     bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
     bool asked_relays{false};      ///< indirect probes were requested
     bool refused{false};           ///< our own connection to the target was refused
-    bool trusts_refusal{false};    ///< we trusted a refusal at that time
+    bool trusts_refusal{false};    ///< the result of `protocol::trusts_refusal` when it was refused
     std::uint8_t resend_count{0};  ///< resends after a broken connection
     std::vector<relay> relays{};
 
@@ -109,7 +110,8 @@ class probe_table {
   static constexpr slot none = member_table::none;
   static constexpr std::size_t relayed_probes_max = 1024;  // a further `ping_request` gets a `nack`
 
-  /// A member has answered a probe only through a relay, so it gets direct pings until it answers one.
+  /// Tests the direct link to a member that has answered a probe only through a relay. The member gets direct pings
+  /// until it answers one.
   struct link_check {
     member_ptr target;
     instant began_at;

@@ -139,8 +139,8 @@ bool participant::protocol::trusts_refusal(const member& target) const {
 bool participant::protocol::is_refusal_confirmed(const probe& pending) const {
   const auto has_reply = [&](relay::answer reply) { return pending.count(reply) != 0; };
   if (has_reply(relay::answer::waiting)) return false;
-  // With keep_majority, a relay that has never reached the target sends a plain `nack` even if it is refused. That must
-  // not outweigh a relay that has reached the target.
+  // With keep_majority, a relay that has never reached the target sends a plain `nack` even if its connection is
+  // refused. Such a `nack` must not outweigh a refusal that another relay reports.
   if (has_reply(relay::answer::refused)) return majority_lease_ || !has_reply(relay::answer::nacked);
   return pending.trusts_refusal && !has_reply(relay::answer::nacked);
 }

@@ -100,7 +100,7 @@ class participant::protocol {
   /// What merged claims say about this participant.
   struct merge_result {
     bool accuses_us{false};            ///< a claim calls us suspect or unreachable
-    bool calls_us_unreachable{false};  ///< only news counts
+    bool calls_us_unreachable{false};  ///< set only by gossiped claims, not by those from a table
 
     merge_result& operator|=(merge_result other) noexcept {
       accuses_us |= other.accuses_us;
@@ -224,7 +224,8 @@ class participant::protocol {
   void send_removed_notice(departed::record& target, std::string_view address, bool is_answer);
   void handle_removed_notice(const message& message, const removed_notice& notice, bool sender_is_removed);
   void continue_leave();
-  /// Shortly before `decide_majority`: finds out which unreachable members have ended, because their hosts refuse.
+  /// Probes the unreachable members shortly before `decide_majority`. A refused connection shows that a member has
+  /// exited, and so is not on the other side of a partition.
   void probe_unreachable();
   void decide_majority();
   void reconsider_majority();

@@ -40,8 +40,8 @@ struct event {
   friend bool operator==(const event&, const event&) = default;
 };
 
-/// A *broken link*: for `options::suspicion_time` the member has answered only through other members. A link ends being
-/// broken when the member answers directly, or is removed.
+/// Reports that the direct link to a member has broken or recovered. A link is *broken* if the member has answered only
+/// through relays for `options::suspicion_time`. That ends when the member answers directly, or is removed.
 struct link_change {
   member_ptr member;
   bool is_broken{false};
@@ -63,7 +63,7 @@ struct join_refusal {
   std::string message;  ///< the problem and its remedy
 };
 
-/// A member has answered a call to join with its whole table.
+/// A member has answered our join request with its whole table.
 struct join_answer {
   member_ptr member;
   instant seed_wait_end;  ///< the end of this process's `seed_wait` after that answer

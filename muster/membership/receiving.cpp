@@ -31,7 +31,8 @@ void participant::protocol::receive(const message& message) {
     ++counters_.misdirected;
     return;
   }
-  // A process that leaves during its join may not know us, and its farewell may overtake the news of its arrival.
+  // Accept a farewell even from a non-member. A process that leaves during its join may not know our incarnation, and
+  // its farewell may arrive before the gossip about its join.
   if (const claim* const farewell = farewell_in(message);
       farewell != nullptr && (addressee.value() == 0 || table_.find(from.name, from.incarnation) == none)) {
     const bool is_news = departed_.find(from.name, from.incarnation) == nullptr;
@@ -79,7 +80,8 @@ void participant::protocol::receive_from_non_member(const message& message) {
       return;
     }
     handle_hello(message, *hello_body);
-    // The caller may have lost this seed. Its table then names the running cluster, and ends the wait.
+    // If this process is a restarted seed, the sender may be a member of the running cluster (see `lost_seeds`). Ask
+    // for the sender's table, which ends the `seed_wait`.
     if (hello_body->purpose != hello_purpose::compare || now_with_pauses_ >= seeds_.wait().end()) return;
     if (const slot caller = table_.find(message.from.name, message.from.incarnation); caller != none) {
       send_hello(table_.at(caller).member, /*address=*/{}, hello_purpose::join);

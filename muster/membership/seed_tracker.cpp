@@ -55,7 +55,8 @@ seed_tracker::join_round seed_tracker::next_join_round(instant now) {
     has_asked_seed = true;
   }
   // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
-  // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
+  // it counts as joined, and finds the other seeds later. But it waits for a seed that has accepted the connection,
+  // because that seed may only be paused.
   const bool has_silent_seed = !silent_seeds_.addresses.empty() && now < silent_seeds_.awaited_until;
   const bool awaits_seed = may_start_cluster && (has_silent_seed || !may_form_cluster_);
   round.starts_cluster = has_asked_seed ? may_start_cluster && !is_first_round && !awaits_seed : may_form_cluster_;
@@ -157,7 +158,8 @@ search seed_tracker::search_for(const member* lost) const {
 
 bool seed_tracker::is_related(const header& from, const search& sought, const departed& departed_members) const {
   const member& self = *table_.at(member_table::self).member;
-  // After a rejoin this process has another incarnation. One that has just started may only have the same name.
+  // A rejoin changes the incarnation, so also compare the name. But not if this process has just started: it may then
+  // have the lost member's name by coincidence.
   bool shares_past =
       sought.lost_key == self.key || (!options_.has_just_started && sought.lost_name == key_of_text(self.name));
   const std::uint64_t caller_key = identity_key(from.name, from.incarnation);

@@ -23,8 +23,8 @@
 
 namespace muster::membership {
 
-/// Decides which addresses a participant calls, and when, to join a cluster or to heal a partition. It owns the seeds,
-/// the former members and the pending hellos. The caller sends the messages. Internal to this folder.
+/// Decides to which addresses a participant sends a `hello`, and when, to join a cluster or to heal a partition. It
+/// owns the seeds, the former members and the pending hellos. The caller sends the messages. Internal to this folder.
 class seed_tracker {
  public:
   /// A `hello` with the purpose `join` or `compare` that we have sent and that may still be answered.
@@ -37,7 +37,7 @@ class seed_tracker {
 
   struct join_round {
     std::vector<std::string> addresses;
-    bool starts_cluster{false};  ///< after these calls, the participant counts as joined without an answer
+    bool starts_cluster{false};  ///< the participant counts as joined once it has sent these hellos
   };
 
   struct heal_call {
@@ -55,12 +55,13 @@ class seed_tracker {
   void set_may_form_cluster(bool is_allowed) noexcept { may_form_cluster_ = is_allowed; }
   [[nodiscard]] bool may_form_cluster() const noexcept { return may_form_cluster_; }
   [[nodiscard]] bool is_join_due(instant now) const noexcept { return next_join_ <= now; }
-  /// Call it only while joining. Schedules another round, unless this one starts a cluster.
+  /// Returns the addresses to send a join request to. Schedules another round, unless this one starts a cluster. Call
+  /// it only while joining.
   [[nodiscard]] join_round next_join_round(instant now);
   void stop_joining() noexcept { next_join_ = instant_never; }
   void handle_connection_accepted(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address) { silent_seeds_.addresses.erase(std::string{address}); }
-  /// See `seed_wait::handle_answer`. Unlike the other times here, those of the wait include pauses of the process.
+  /// See `seed_wait::handle_answer`. Unlike the other times in this class, `now` includes pauses of the process.
   void handle_join_table(std::span<const claim> table, instant now) { seed_wait_.handle_answer(table, now); }
   [[nodiscard]] const seed_wait& wait() const noexcept { return seed_wait_; }
 
@@ -68,7 +69,7 @@ class seed_tracker {
   /// Returns false if too many hellos are pending. The caller must then not send this one.
   [[nodiscard]] bool add_hello(std::uint64_t sequence, hello_purpose purpose, const std::string& address, instant now);
   [[nodiscard]] const pending_hello* find_hello(std::uint64_t sequence) const;
-  /// The hello stays pending, because an answer may have several parts.
+  /// Records which member has answered. The hello stays pending, because an answer may have several parts.
   void handle_answer(const pending_hello& pending, std::string_view member_address);
   /// Removes the pending hello.
   void handle_refused(const refused& answer);
@@ -92,18 +93,19 @@ class seed_tracker {
   /// Remembers a removed member, which may still be alive behind a partition.
   void add_former_member(const member_ptr& member);
   [[nodiscard]] std::optional<heal_call> pick_former_member();
-  /// Draws one seed. Returns nothing if that seed is a member.
+  /// Picks a random seed. Returns nothing if that seed is a member.
   [[nodiscard]] std::optional<heal_call> pick_seed();
-  /// `lost` may be null.
+  /// Makes the `search` for a hello to the last known address of `lost`, which may be null.
   [[nodiscard]] search search_for(const member* lost) const;
-  /// Whether the sender of a `search` belongs to this cluster: the two share a past or a seed.
+  /// Whether the sender of a `search` belongs to this cluster. It does if this process knows or knew the sender or the
+  /// lost member, or if both processes have a configured seed in common.
   [[nodiscard]] bool is_related(const header& from, const search& sought, const departed& departed_members) const;
 
  private:
   struct seed {
     std::string address;
     bool is_self{false};
-    bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
+    bool leads_to_self{false};  ///< a hello to it has reached this process; it may also lead to others
     bool is_configured{true};   ///< see `options::configured_seeds`
   };
 

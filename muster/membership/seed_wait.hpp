@@ -9,22 +9,23 @@
 
 namespace muster::membership {
 
-/// The time in which a new process cannot know whether a cluster is already running. A restarted seed knows no member
-/// until one calls it (`lost_seeds`), and a process that joins this seed knows no more than the seed does.
+/// Tracks the period in which a new process cannot know whether a cluster is already running. A restarted seed knows no
+/// member until one contacts it (see `lost_seeds`). A process that joins such a seed must wait too.
 class seed_wait {
  public:
-  /// Members call a lost seed every 200 ms. If the address itself was away, their kernels ask for it only once a second
-  /// (ARP).
+  /// Long enough for a running cluster to reach a restarted seed. Members try every 200 ms. But if the seed's IP
+  /// address was down, their kernels repeat the ARP request only once a second.
   static constexpr duration length = std::chrono::milliseconds{1500};
 
   seed_wait(bool may_be_seed, instant now) noexcept : end_{may_be_seed ? now + length : now} {}
 
-  /// Takes the last part of the table with which a member has answered a call to join. If that member is waiting too,
-  /// this process waits at least as long. Otherwise the wait is over for good.
+  /// `table` is the last part of a member's answer to our join request. If that member is waiting too, this process
+  /// waits at least as long. Otherwise the wait ends permanently.
   void handle_answer(std::span<const claim> table, instant now);
 
   [[nodiscard]] instant end() const noexcept { return end_.value_or(instant::min()); }
-  /// While the wait lasts, this claim must end each table that the process sends.
+  /// Returns the claim that tells a peer that this process is waiting, or nothing after the wait. The caller must
+  /// append it to each table that it sends.
   [[nodiscard]] std::optional<claim> mark(instant now) const;
 
  private:

@@ -15,7 +15,8 @@ vote_ledger::voter_view vote_ledger::entry::view_of(const entry& other) const {
 void vote_ledger::add(const member_ptr& member, instant now) {
   forget(member->key);
   for (auto& [key, other] : members_) {
-    // Two machines may have the same address. So an address counts only if the earlier member has answered there.
+    // A new member with the same name or address proves that the earlier one has stopped. But two machines may have the
+    // same address, so an address is proof only if the earlier member has answered us there.
     const bool is_replaced =
         other.member->name == member->name || (other.met_at && other.member->address == member->address);
     if (is_replaced && other.member->incarnation < member->incarnation) set_stopped(*other.member, now);

@@ -76,7 +76,7 @@ class vote_ledger {
   /// Forgets removed members that can no longer affect a count. Returns false if there is a removed rival against which
   /// this participant can never win its count.
   [[nodiscard]] bool settle_removals(instant now);
-  /// The removed rivals against which `settle_removals` has found the count won. They cannot win theirs.
+  /// Returns the removed rivals that `settle_removals` has found to be outvoted. They cannot win their own counts.
   [[nodiscard]] std::vector<member_ptr> take_outvoted() { return std::exchange(outvoted_, {}); }
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;

@@ -61,7 +61,8 @@ chain_entry entry_of(const X509* certificate) {
           to_seconds(X509_get0_notBefore(certificate)), to_seconds(X509_get0_notAfter(certificate))};
 }
 
-/// Lets the verification go on after an error, because the role may not need what has failed. The caller judges dates.
+/// OpenSSL's verify callback. It records an error and lets the verification continue, because the error may not matter
+/// for this process's role. It ignores errors about dates, which `check_certificate` checks itself.
 int record_chain_error(int is_ok, X509_STORE_CTX* verifier) {
   const int code = X509_STORE_CTX_get_error(verifier);
   if (is_ok != 0 || code == X509_V_ERR_CERT_HAS_EXPIRED || code == X509_V_ERR_CERT_NOT_YET_VALID) return 1;
@@ -146,7 +147,7 @@ std::string remedy_for_distrust(const verified_chain& chain) {
   }
 }
 
-/// The depth of the certificate that ends first among those that match.
+/// The depth of the certificate that expires first among those that match.
 std::optional<std::size_t> earliest_in(const verified_chain& chain, const auto& matches) {
   std::optional<std::size_t> out;
   for (std::size_t depth = 0; depth < chain.entries.size(); ++depth) {
@@ -166,7 +167,8 @@ certificate_status check_certificate(ssl_ctx_st& context, const config::property
   const auto report = [&](certificate_status::verdict found, const std::string& text) {
     return certificate_status{found, fmt::format("{}: {}", file_in(properties, "IceSSL.CertFile"), text), expires_s};
   };
-  // If our CAs do not know the chain, the peers may have a path that avoids an expired CA. That only gets a warning.
+  // If our CAs do not trust the chain, the peers may build another one that avoids an expired CA certificate. So in
+  // that case, an expired CA certificate causes only a warning.
   const auto has_lapsed = [&](std::size_t depth) {
     return !chain.entries[depth].is_valid_at(now_s) && (depth == 0 || !chain.trust_error);
   };

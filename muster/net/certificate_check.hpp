@@ -13,7 +13,7 @@ namespace muster::net {
 struct certificate_needs {
   bool as_server{false};
   bool as_client{false};
-  bool trusted_by_own_cas{false};  ///< its peers have the same `IceSSL.CAs` as it has
+  bool trusted_by_own_cas{false};  ///< the peers use the same `IceSSL.CAs` as this process
 };
 
 /// Verifies the context's own certificate chain as a peer would at `now_s`, in seconds since 1970. The context was made

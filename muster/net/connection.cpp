@@ -43,8 +43,8 @@ void connection::open(const std::shared_ptr<socket_context>& context, os::file_d
   });
 }
 
-// Frames go only to the listening side, or to a guest. Up to twice its limit, an oversized one does not cost the
-// connection.
+// Only the listening side and guests receive frames. The decoder accepts twice the frame size limit, so that a slightly
+// oversized frame does not close the connection.
 connection::connection(std::shared_ptr<socket_context> context, os::file_descriptor socket, connection_side side)
     : context_{std::move(context)},
       socket_{std::move(socket)},

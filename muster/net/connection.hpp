@@ -40,7 +40,7 @@ class connection {
   class opening;
 
   connection(std::shared_ptr<socket_context> context, os::file_descriptor socket, connection_side side);
-  /// Returns what the handshakes wait for, or nothing once they are done.
+  /// Returns the socket event that the handshakes wait for, or nothing once they are done.
   [[nodiscard]] result<std::optional<readiness>> continue_handshakes();
   [[nodiscard]] result<std::size_t> read(std::span<std::uint8_t> into);
 

@@ -67,7 +67,8 @@ class dialer : public std::enable_shared_from_this<dialer> {
                      });
   }
 
-  /// The host of a paused process accepts a connection, but the handshake stalls.
+  /// Tells the receiver when TCP has connected, even if the handshake stalls, as it does if the peer's process is
+  /// paused.
   void watch_handshake(handshake watched) {
     constexpr std::chrono::milliseconds interval{100};
     context_->loop.after(interval, [weak = weak_from_this(), watched] {
@@ -101,7 +102,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   }
 
   void handle_failure(failure kind, const std::string& reason) {
-    // An endpoint refuses only if none of its IP addresses is silent.
+    // An endpoint counts as refused only if none of its IP addresses has failed with `no_answer`.
     if (kind != failure::somebody_else && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
     if (reason_.empty() || (kind == failure::no_answer && !has_met_silence_)) reason_ = reason;
     has_met_silence_ = has_met_silence_ || kind == failure::no_answer;
@@ -115,10 +116,10 @@ class dialer : public std::enable_shared_from_this<dialer> {
   cluster::dial_plan plan_;
   std::size_t endpoint_{0};                // the index of the current endpoint
   std::deque<socket_address> candidates_;  // its untried addresses
-  failure endpoint_failure_{};             // the result of its other addresses
+  failure endpoint_failure_{};             // the combined result of its addresses tried so far
   std::string reason_;                     // for the log: the first `no_answer`, or else the first failure
   bool has_met_silence_{false};
-  std::optional<error> rejection_;  // of either side's certificate
+  std::optional<error> rejection_;  // set if either side has rejected the other's certificate
   handshake handshake_;
 };
 

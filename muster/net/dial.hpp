@@ -13,7 +13,7 @@ namespace muster::net {
 struct dialed_connection {
   std::unique_ptr<connection> open;
   bool leads_to_self{false};
-  std::size_t endpoint{0};  ///< its index in the address
+  std::size_t endpoint{0};  ///< the index of the connected endpoint in the address
 };
 using dial_callback = std::function<void(result<dialed_connection>)>;
 

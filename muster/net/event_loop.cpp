@@ -78,7 +78,7 @@ void event_loop::when_ready(int socket, readiness wanted, task callback) {
   boost::system::error_code refusal;
   if (!watched.is_open()) watched.assign(socket, refusal);
   if (refusal) {
-    // The kernel watches no more sockets, so let the caller try this one from time to time.
+    // The kernel cannot watch another socket, so fall back to polling.
     lock.unlock();
     return after(std::chrono::milliseconds{10}, std::move(callback));
   }

@@ -14,9 +14,9 @@ namespace muster::net {
 
 enum class readiness : std::uint8_t { readable, writable };
 
-/// The thread of the transport, or of a `page_server`, on Boost.Asio. Every callback runs on it, at most once, and
-/// never inside the call that takes it. Unless the loop is running, callbacks are dropped. Thread-safe. Internal to
-/// this folder.
+/// A Boost.Asio event loop with its own thread, for the transport or a `page_server`. Each callback runs on that
+/// thread, at most once, and never inside the call that registers it. Callbacks are dropped while the loop is not
+/// running. Thread-safe. Internal to this folder.
 class event_loop {
  public:
   event_loop();
@@ -35,7 +35,8 @@ class event_loop {
   void when_ready(int socket, readiness wanted, task callback);
   /// Call this before closing the socket. A callback that is already queued still runs.
   void forget(int socket);
-  /// Finds a host's numeric addresses. The first name starts another thread, so `callback` must keep this object alive.
+  /// Finds a host's numeric addresses. Host names are resolved on another thread, which starts at the first lookup. So
+  /// `callback` must keep this object alive.
   void resolve(const std::string& host, os::name_resolver::callback callback);
 
  private:

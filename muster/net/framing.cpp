@@ -27,20 +27,20 @@ constexpr byte_view magic_and_versions{validate_header.data(), type_offset};
 
 /// Request id 0 (oneway), the object "node" without category and facet, the operation, mode 0, and no context.
 constexpr std::string_view request_target = "\0\0\0\0\4node\0\0\7deliver\0\0"sv;
-/// A header, request id 1, the same object, the operation, and empty parameters.
+/// A header, request id 1, the object "node", the operation, and empty parameters.
 constexpr std::string_view visit_request = "IceP\1\0\1\0\0\0\47\0\0\0\1\0\0\0\4node\0\0\5visit\0\0\6\0\0\0\1\1"sv;
 static_assert(visit_request.size() == static_cast<std::size_t>(visit_request[size_offset]));
 constexpr std::size_t parameters_offset = header_bytes + request_target.size();
 /// The parameters begin with their own size and their encoding, 1.1.
 constexpr std::size_t frame_size_offset = parameters_offset + 4 + 2;
-/// A smaller size takes one byte. Any other takes this byte and four more.
+/// Ice encodes a size below 255 as one byte, and any other size as the byte 255 followed by four bytes.
 constexpr std::uint8_t long_size = 255;
 
 constexpr std::size_t frame_offset(std::size_t frame_bytes) noexcept {
   return frame_size_offset + (frame_bytes < long_size ? 1 : 5);
 }
 
-/// What precedes a frame in its request: the first `frame_offset` bytes of the result.
+/// Returns the bytes that precede a frame in its request. Only the first `frame_offset(frame_bytes)` of them are valid.
 std::array<std::uint8_t, frame_offset(long_size)> request_head(std::size_t frame_bytes) noexcept {
   std::array<std::uint8_t, frame_offset(long_size)> head{};
   const auto put_u32 = [&](std::size_t offset, std::size_t value) {

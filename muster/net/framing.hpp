@@ -14,8 +14,8 @@ namespace muster::net {
 [[nodiscard]] byte_view validate_message() noexcept;
 /// Asks the other side to close the connection.
 [[nodiscard]] byte_view close_message() noexcept;
-/// A guest sends this twoway request first. A member does not reply, but sends frames on this connection from then on.
-/// Any other Ice server replies that it has no such operation.
+/// The twoway request with which a guest begins its connection. A member does not reply, but sends frames on this
+/// connection from then on. Any other Ice server replies that it has no such operation.
 [[nodiscard]] byte_view visit_message() noexcept;
 /// Appends the oneway request that carries a frame.
 void append_request(bytes& out, byte_view frame);
@@ -28,7 +28,7 @@ struct decoded_messages {
   bool has_close{false};
   bytes replies{};  ///< the messages that answer twoway requests, such as `ice_ping`; nodes send no such requests
   bool has_visit{false};
-  bool has_reply{false};  ///< `decode` has failed at a reply
+  bool has_reply{false};  ///< `decode` has failed because the input contains a reply
 
   friend bool operator==(const decoded_messages&, const decoded_messages&) = default;
 };

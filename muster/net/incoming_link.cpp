@@ -8,12 +8,13 @@ namespace muster::net {
 namespace {
 
 constexpr std::chrono::seconds stalled_message_timeout{60};
-/// How long the input stays in the socket when the receiver is behind.
+/// How long reading pauses when the receiver is behind.
 constexpr std::chrono::milliseconds reading_pause{1};
 
 }  // namespace
 
-// The loop reads from an unnamed peer, because that writes to the log, and a turn of the pool may outlive the log.
+// If the peer's certificate has no name, the loop reads the connection instead of the pool. Frames from such a peer
+// cause a warning, and a turn of the pool may outlive the log.
 incoming_link::incoming_link(std::shared_ptr<socket_context> context, std::unique_ptr<connection> open)
     : context_{std::move(context)},
       peer_name_{open->peer_name()},
@@ -110,7 +111,8 @@ void incoming_link::close() {
 }
 
 void incoming_link::send_or_drop(byte_view message) {
-  // A broken connection may still hold frames, so `handle_input` drops that one.
+  // Drop the connection if the socket is full. A broken connection is left to `handle_input`, because it may still hold
+  // unread frames.
   if (const auto written = connection_->write(message); written && *written != message.size()) drop();
 }
 

@@ -29,7 +29,7 @@ class incoming_link : public std::enable_shared_from_this<incoming_link> {
  private:
   void handle_input();
   // The caller of the functions below holds `mutex_`.
-  /// Waits for room in the socket instead, while replies are unsent.
+  /// Waits for input or, while replies are unsent, until the socket is writable.
   void await_input_locked();
   void read_input(decoded_messages& input);
   void write_replies();
@@ -43,7 +43,7 @@ class incoming_link : public std::enable_shared_from_this<incoming_link> {
   std::mutex mutex_;                        // never held while calling the receiver
   std::unique_ptr<connection> connection_;  // null once it has ended
   instant last_progress_{};                 // when a part of a message was last read, or a part of `replies_` written
-  bytes replies_;                           // empty once all is written; until then TLS needs it unchanged
+  bytes replies_;  // empty once all is written; TLS requires that a retried write has the same bytes
   std::size_t replies_written_bytes_{0};
   bool is_read_by_pool_;
 };

@@ -12,7 +12,7 @@ constexpr std::string_view adopted_prefix = "guest ";
 
 }  // namespace
 
-bool line::is_meant(const socket_context& context, std::string_view address) noexcept {
+bool line::is_line_address(const socket_context& context, std::string_view address) noexcept {
   return context.is_guest || address.starts_with(adopted_prefix);
 }
 
@@ -75,7 +75,7 @@ void line::write_queued() {
     const auto written = connection_->write(content);
     can_write_ = written && *written != 0;
     if (can_write_) queue_.handle_written(*written);
-    // After a failure, `read` ends the line, because the input may say why.
+    // If the write has failed, let `read` close the line, because the remaining input may give the reason.
     if (can_write_ || !written) continue;
     context_->loop.when_ready(connection_->socket(), readiness::writable, [self = shared_from_this()] {
       const std::lock_guard lock{self->mutex_};

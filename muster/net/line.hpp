@@ -11,18 +11,20 @@
 
 namespace muster::net {
 
-/// The connection between a guest and a member, at either end. Unlike the others it carries frames in both directions,
-/// and has no heartbeats, because the guest pings. It ends with its connection. Thread-safe. Internal to this folder.
+/// Either end of the connection between a guest and a member. Unlike a connection between members, it carries frames in
+/// both directions. It needs no heartbeats, because the guest sends pings. It does not reconnect. Thread-safe. Internal
+/// to this folder.
 class line : public std::enable_shared_from_this<line> {
  public:
-  /// Whether this address names a line.
-  [[nodiscard]] static bool is_meant(const socket_context& context, std::string_view address) noexcept;
-  /// Null unless it is open.
+  /// Whether frames to this address use a `line` rather than an `outgoing_link`.
+  [[nodiscard]] static bool is_line_address(const socket_context& context, std::string_view address) noexcept;
+  /// Returns the open line with this address, or null.
   [[nodiscard]] static std::shared_ptr<line> find(const socket_context& context, const std::string& address);
-  /// For a guest. Null if the address is unusable.
+  /// Opens a line from this guest to a member. Returns null if the address is unusable.
   [[nodiscard]] static std::shared_ptr<line> open(const std::shared_ptr<socket_context>& context,
                                                   const std::string& address);
-  /// For a member: takes over a connection on which a guest has sent its visit, and then these frames.
+  /// Makes a member's line from an incoming connection on which a guest has sent `visit_message`. `frames` are the
+  /// frames that have already been read from it.
   static void adopt(const std::shared_ptr<socket_context>& context, std::unique_ptr<connection> visited,
                     std::vector<bytes> frames);
 
@@ -31,7 +33,7 @@ class line : public std::enable_shared_from_this<line> {
 
   [[nodiscard]] cluster::send_outcome send(const cluster::shared_frame& frame);
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return queue_.in_flight_bytes(); }
-  /// Drops what has not fit into the socket. The receiver hears nothing of it.
+  /// Closes the connection and drops the unsent frames, without notifying the receiver.
   void close();
 
  private:

@@ -138,7 +138,8 @@ void link_context::record_accepted(const std::string& address, std::size_t endpo
 
 bool link_context::is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name) {
   const std::string expected = expected_name_at(address);
-  // A seed may be this process. A removed node is not, and a connection to this process would keep it from being found.
+  // A seed's address may lead to this process. A removed node's address must not: keeping that connection would prevent
+  // us from finding the node again.
   if (expected.empty()) return is_this_process && has_departed(address);
   if (is_this_process) {
     report_own_address(address, expected);

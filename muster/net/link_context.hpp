@@ -38,7 +38,7 @@ class receiver_gate {
   void close();
 
   void handle_frame(bytes content, std::string_view authenticated_name) const;
-  /// Passes the frames of one connection. Returns `transport_receiver::wants_pause_after` for the last.
+  /// Forwards the frames of one connection. Returns `transport_receiver::wants_pause_after` for the last frame.
   [[nodiscard]] bool handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const;
   void handle_line_frames(std::string_view line, std::vector<bytes> frames, std::string_view authenticated_name) const;
   void handle_line_ended(std::string_view line, std::string_view reason) const;
@@ -96,8 +96,8 @@ struct link_context {
   /// Records that a process that may be the expected node has accepted a connection at the endpoint with this index.
   /// Call it before the connection carries a frame, and for each open connection after `expect`.
   void record_accepted(const std::string& address, std::size_t endpoint);
-  /// Whether a connection to `address` has certainly not reached the node that is meant. Logs why. `peer_name` is the
-  /// name in the peer's certificate.
+  /// Whether a connection to `address` has certainly reached a process other than the expected node. Logs why.
+  /// `peer_name` is the name in the peer's certificate.
   [[nodiscard]] bool is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name);
 
   /// Logs only the first failure for each address. After `clear_failure(address)`, the next failure is logged again.

@@ -10,8 +10,8 @@
 namespace muster::net {
 namespace {
 
-/// In an idle cluster, heartbeats take most of a node's processor time. So a node with many connections sends fewer.
-/// Its cluster is large, and so waits longer before it suspects a silent member.
+/// In an idle cluster, heartbeats take most of a node's CPU time. So a node with many connections sends fewer. That is
+/// acceptable because a large cluster waits longer for a silent member anyway.
 int heartbeats_per_silence_timeout(std::size_t connection_count) {
   constexpr std::size_t many_connections = 64;
   return connection_count > many_connections ? 2 : 4;
@@ -85,7 +85,7 @@ void listener::accept(int socket) {
   context_->loop.when_ready(socket, readiness::readable, again);
   lock.unlock();
   if (!*accepted || context_->must_appear_absent()) return;
-  // The connecting node logs a failed handshake.
+  // A failed handshake is not logged here, because the connecting node logs it.
   connection::open(context_, *std::move(accepted), connection_side::listening,
                    [self](result<std::unique_ptr<connection>> opened) {
                      if (opened) self->handle_opened(*std::move(opened));

@@ -19,7 +19,7 @@ class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
  public:
   outgoing_link(std::shared_ptr<socket_context> context, std::string address, cluster_address parsed);
 
-  /// These functions are those of `cluster::transport`.
+  /// See the functions with the same names in `cluster::transport`.
   [[nodiscard]] cluster::send_outcome enqueue(const cluster::shared_frame& frame);
   void flush();
   void connect();
@@ -41,7 +41,7 @@ class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
   void write_queued();
   void handle_writable();
   void handle_readable();
-  /// Calls `handler` when the current connection is ready, unless that has ended by then.
+  /// Calls `handler` when the current connection is ready, unless the connection has closed by then.
   void await(readiness wanted, void (outgoing_link::*handler)());
   void end_connection(ending how);
 

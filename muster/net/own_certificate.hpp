@@ -10,14 +10,14 @@
 
 namespace muster::net {
 
-/// Follows the status of the certificate chain that a process uses, as time passes and as the chain is renewed. It has
-/// no timer, so its owner must call `status` regularly. Thread-safe.
+/// Monitors the certificate chain that a process uses, as time passes and as the chain is renewed. It has no timer, so
+/// its owner must call `status` regularly. Thread-safe.
 class own_certificate {
  public:
   /// `log` gets one warning for each new fault, and may be null.
   own_certificate(config::property_map properties, certificate_needs needs, event_log* log);
 
-  /// The process now uses this context, which this object keeps alive. Null means that the process has no TLS.
+  /// Sets the TLS context whose chain is checked, and keeps it alive. Null means that the process has no TLS.
   void use(ssl_ctx_st* context);
   /// The result of `check_certificate`, which is reused for up to a minute while the chain is usable.
   [[nodiscard]] cluster::certificate_status status() const;

@@ -8,13 +8,13 @@
 
 namespace muster::net {
 
-/// The frames that wait for one connection. It encodes many of them for one write, and keeps each until its last byte
-/// is written. Only `in_flight_bytes` is thread-safe. Internal to this folder.
+/// Queues the outgoing frames of one connection. It encodes several frames for one write, and keeps each frame until
+/// its last byte is written. Only `in_flight_bytes` is thread-safe. Internal to this folder.
 class send_queue {
  public:
   /// Returns false if the frame would take `in_flight_bytes` above `bytes_max`.
   [[nodiscard]] bool push(const cluster::shared_frame& frame, std::size_t bytes_max);
-  /// The close message follows the frames. Push no more.
+  /// Queues the close message behind the frames. Do not call `push` afterwards.
   void push_close() noexcept { owes_close_ = true; }
 
   /// The bytes to write next, which stay the same until `handle_written`. Empty if all are written.
@@ -23,15 +23,15 @@ class send_queue {
   /// Empties the queue, and returns the frames that were not written completely.
   [[nodiscard]] std::deque<cluster::shared_frame> take_unsent();
 
-  /// The frames' sizes, and `cluster::transport_overhead_bytes_max` for each.
+  /// The total size of the queued frames, plus `cluster::transport_overhead_bytes_max` for each.
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
 
  private:
   std::deque<cluster::shared_frame> frames_;
   std::atomic<std::size_t> in_flight_bytes_{0};
-  bytes batch_;                   // whole messages
+  bytes batch_;                   // the encoded messages that are being written
   std::size_t front_offset_{0};   // where in `batch_` the request for the first of `frames_` begins
-  std::size_t written_bytes_{0};  // of `batch_`
+  std::size_t written_bytes_{0};  // how much of `batch_` has been written
   bool owes_close_{false};
 };
 

@@ -12,8 +12,8 @@ namespace muster::net {
 
 class line;
 
-/// What the parts of a `socket_transport` share. A part lives as long as one of its callbacks waits in `loop` or
-/// `poller`, and it keeps this object alive. Internal to this folder.
+/// The state shared by the listener and the connections of a `socket_transport`. Each of them lives as long as one of
+/// its callbacks waits in `loop` or `poller`, and keeps this object alive. Internal to this folder.
 struct socket_context : link_context {
   using link_context::link_context;
 

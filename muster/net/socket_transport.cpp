@@ -75,7 +75,7 @@ class socket_transport final : public counting_transport {
       ++context_->counters.oversized;
       return send_outcome::refused;
     }
-    if (line::is_meant(*context_, address)) {
+    if (line::is_line_address(*context_, address)) {
       auto open = line::find(*context_, address);
       if (!open && options_.is_guest && !context_->is_stopped) open = line::open(context_, address);
       return open ? open->send(frame) : send_outcome::accepted;
@@ -146,7 +146,7 @@ class socket_transport final : public counting_transport {
   const std::shared_ptr<listener> listener_;
   bool has_started_{false};
   mutable std::mutex mutex_;  // no other lock is taken while this one is held
-  /// A link without a connection waits for nothing, so it expires.
+  /// Only pending callbacks keep a link alive, so a link without a connection expires.
   std::unordered_map<std::string, std::array<std::weak_ptr<outgoing_link>, channels.size()>> peers_;
 };
 

@@ -22,8 +22,8 @@ struct socket_address {
 [[nodiscard]] result<os::file_descriptor> listen_at(const socket_address& address);
 /// "::" if this machine has IPv6, and otherwise "0.0.0.0".
 [[nodiscard]] std::string widest_wildcard();
-/// After `accept_from` has failed, as with too many open files, the connection still waits. Without this pause a loop
-/// would spin.
+/// How long to wait after `accept_from` has failed, for example with too many open files. The connection is still
+/// pending then, so an immediate retry would spin.
 inline constexpr std::chrono::milliseconds accept_pause{100};
 /// Returns no descriptor if no connection waits.
 [[nodiscard]] result<os::file_descriptor> accept_from(int listening_socket);

@@ -74,17 +74,18 @@ result<void> read_tls_files(SSL_CTX* context, const config::property_map& proper
 }  // namespace
 
 result<tls_context> make_tls_context(const config::property_map& properties, tls_use use) {
-  // A static pool or actor system still uses OpenSSL when the handlers of `exit` run.
+  // Disable OpenSSL's cleanup at exit, because a static pool or actor system may still use OpenSSL then.
   OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
   ERR_clear_error();
   tls_context out{SSL_CTX_new(TLS_method()), &SSL_CTX_free};
   SSL_CTX* const context = out.get();
   if (context == nullptr) return fail(errc::invalid_argument, "OpenSSL cannot start: {}", take_tls_error());
-  // The system's configuration may ask for more.
+  // Require TLS 1.2, unless the system's configuration requires a later version.
   if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_verify_depth(context, config::default_chain_length_max - 2);  // counts only the intermediate CAs
-  // Each connection verifies its peer anew, and keeps that peer.
+  // Disable session resumption and renegotiation, so that each connection verifies its peer, and the peer cannot
+  // change.
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);

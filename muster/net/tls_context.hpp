@@ -14,13 +14,13 @@
 
 namespace muster::net {
 
-/// A node's certificate and key, and the authorities that it trusts.
+/// A node's certificate and key, and the CAs that it trusts.
 using tls_context = std::shared_ptr<SSL_CTX>;
 
 enum class tls_use : std::uint8_t {
   cluster,  ///< both sides of a connection verify each other
   guest,    ///< like `cluster`, for a node that only connects
-  https,    ///< the context has no authorities, and only carries a server's certificate and key
+  https,    ///< the context has no CAs, only a server's certificate and key
 };
 
 [[nodiscard]] certificate_needs needs_of(tls_use use) noexcept;

@@ -50,7 +50,7 @@ void expect_name(SSL& connection, const expected_host& host) {
   auto* const checks = SSL_get0_param(&connection);
   // A connection that Ice has opened by name keeps that name.
   if (host.name.empty() || X509_VERIFY_PARAM_get0_host(checks, 0) != nullptr) return;
-  // The check of the address is removed only when that of the name is in place.
+  // Set the expected name before clearing the expected IP address, so that a failure leaves one check in place.
   if (X509_VERIFY_PARAM_set1_host(checks, host.name.c_str(), 0) != 1) return;
   X509_VERIFY_PARAM_set1_ip(checks, nullptr, 0);
   if (host.sends_name) SSL_set_tlsext_host_name(&connection, host.name.c_str());

@@ -9,15 +9,15 @@ struct ssl_st;
 
 namespace muster::net {
 
-/// What the peer's certificate must have, if IceSSL checks hosts at all.
+/// The host that the peer's certificate must name, if IceSSL checks host names.
 struct expected_host {
-  std::string name{};      ///< if it is empty, the numeric address
-  bool sends_name{false};  ///< as the server name indication (SNI)
+  std::string name{};      ///< if empty, the certificate must name the numeric address
+  bool sends_name{false};  ///< whether to send `name` as the server name indication (SNI)
 
   friend bool operator==(const expected_host&, const expected_host&) = default;
 };
 
-/// Takes part in the handshakes that IceSSL makes with one numeric address, through a callback of OpenSSL. It fills two
+/// Hooks into the handshakes that IceSSL makes with one numeric address, through a callback of OpenSSL. It fills two
 /// gaps in IceSSL's interface:
 ///
 /// - IceSSL compares a certificate with the host in the endpoint, which is now an address. The callback puts the
@@ -30,15 +30,15 @@ struct tls_dial {
   std::atomic<unsigned> certificate_alerts{0};  ///< from peers that reject a certificate during the handshake
 };
 
-/// The dial lasts as long as the result, and callers with the same host share it. Returns null while the address is
-/// being dialled for another host. Any thread may call it.
+/// Registers a `tls_dial` for this address and port until the result is destroyed. Callers that expect the same host
+/// share one. Returns null while the address is being dialled for another host. Thread-safe.
 [[nodiscard]] std::shared_ptr<const tls_dial> begin_tls_dial(const std::string& address, int port,
                                                              const expected_host& host);
 
-/// Call it before the context has connections.
+/// Sets `follow_tls_dial` as the info callback, unless the context has one. Call it before the context has connections.
 void enable_tls_dials(ssl_ctx_st& context);
 
-/// The info callback that `enable_tls_dials` sets. A context has only one, so any other must call this one.
+/// OpenSSL's info callback for `tls_dial`. A context has only one info callback, so a replacement must call this one.
 void follow_tls_dial(const ssl_st* connection, int step, int value);
 
 }  // namespace muster::net

@@ -87,7 +87,7 @@ void tls_files::check() {
     return;
   }
   if (seen == in_use_) return;
-  // Bad files are read at each check, because they can become good without a change: a certificate's validity begins.
+  // Rejected files are read again at each check, because a certificate that is not valid yet becomes valid with time.
   const auto renewed = make_tls_context(properties_, use_);
   if (look() != seen) return;
   const auto taken = renewed.and_then([this](const tls_context& context) { return take(context); });
@@ -108,7 +108,7 @@ result<std::int64_t> tls_files::take(const tls_context& renewed) {
   const tls_context previous = use_ == tls_use::https ? nullptr : current();
   auto needs = needs_of(use_);
   if (previous) {
-    // A renewal must not lose the trust of the node's own CAs. But a node that has worked without it does not need it.
+    // Require that the node's own CAs trust the new certificate, unless they did not trust the previous one either.
     const auto before = check_certificate(*previous, properties_, {.trusted_by_own_cas = true}, now_s);
     if (before.found != cluster::certificate_status::verdict::lapsed) needs.trusted_by_own_cas = before.is_usable();
   }
@@ -138,7 +138,7 @@ tls_files::file_states tls_files::look() const {
     const std::string name = config::value_of(properties_, property);
     if (name.empty() || (property == "IceSSL.CAs" && use_ == tls_use::https)) continue;
     add(directory / name);
-    // The authorities may be a directory. For a file, the iterator fails and the loop is empty.
+    // `IceSSL.CAs` may be a directory. For a file, the iterator fails and the loop is empty.
     std::error_code ignored;
     for (std::filesystem::directory_iterator entry{directory / name, ignored}, end; entry != end;
          entry.increment(ignored)) {

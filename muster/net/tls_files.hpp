@@ -14,17 +14,18 @@
 
 namespace muster::net {
 
-/// Follows the files that the `IceSSL.*` properties name, and makes a new `tls_context` when they are renewed. Files
+/// Watches the files that the `IceSSL.*` properties name, and makes a new `tls_context` when they are renewed. Files
 /// that peers would refuse do not replace the context. The cluster's transport and a replica's HTTPS port use it.
 ///
 /// It polls, because that also notices swapped symbolic links and changes on a network file system. It has its own
 /// thread, because a disk may hang.
 class tls_files {
  public:
-  /// Runs on the thread of this object. If it fails, the files count as bad.
+  /// Receives each renewed context, on this object's thread. If it returns an error, the new files are rejected.
   using renewal_callback = std::function<result<void>(const tls_context&)>;
 
-  /// Notes the state of the files. Construct it before their first reading, so that it misses no change.
+  /// Records the state of the files. Construct this object before the files are first read, so that it misses no
+  /// change.
   tls_files(config::property_map properties, tls_use use, event_log& log);
   tls_files(const tls_files&) = delete;
   tls_files& operator=(const tls_files&) = delete;
@@ -39,8 +40,9 @@ class tls_files {
   [[nodiscard]] result<void> start(renewal_callback on_renewal = {});
   /// Ends the thread. After that, nothing is logged or called.
   void stop();
-  /// Takes the files if they have changed, but not since the previous call: a renewal may write them one by one. Logs
-  /// one warning for each bad state of the files. Only the thread calls it after `start`.
+  /// Reloads the files if they have changed and have then been stable since the previous call, because a renewal may
+  /// write them one by one. Logs one warning for each unusable version of the files. After `start`, only this object's
+  /// thread may call it.
   void check();
 
  private:
@@ -48,7 +50,7 @@ class tls_files {
   using file_states = std::map<std::filesystem::path, std::array<std::int64_t, 5>>;
 
   [[nodiscard]] file_states look() const;
-  /// Returns when the new chain expires, in seconds since 1970.
+  /// Validates the renewed context and makes it the current one. Returns when its chain expires, in seconds since 1970.
   [[nodiscard]] result<std::int64_t> take(const tls_context& renewed);
   void check_later();
 

@@ -24,9 +24,10 @@ class tls_session {
  public:
   tls_session(const tls_context& context, int socket, connection_side side);
 
-  /// Returns what the handshake waits for, or nothing once the peer is verified.
+  /// Returns the socket event that the handshake waits for, or nothing once the peer is verified.
   [[nodiscard]] result<std::optional<readiness>> continue_handshake();
-  /// Reads one record, or returns 0. If `into` has 16 KiB, no input remains that the socket does not show.
+  /// Reads one TLS record, or returns 0 if none has arrived. `into` should have 16 KiB, the largest size of a record.
+  /// Otherwise input may stay in OpenSSL's buffer, where polling the socket does not detect it.
   [[nodiscard]] result<std::size_t> read(std::span<std::uint8_t> into);
   /// Returns how much was written. After 0, the next call must pass the same bytes.
   [[nodiscard]] result<std::size_t> write(byte_view content);
@@ -35,7 +36,7 @@ class tls_session {
   [[nodiscard]] std::string peer_name() const;
 
  private:
-  /// Calls a function of OpenSSL. Returns what that waits for, or nothing if it is done.
+  /// Calls an OpenSSL function. Returns the socket event that the function waits for, or nothing if it has completed.
   template <typename Operation>
   [[nodiscard]] result<std::optional<readiness>> attempt(const Operation& operation);
 

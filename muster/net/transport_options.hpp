@@ -37,9 +37,10 @@ struct transport_options {
   /// How long a shutdown waits for queued frames to be sent and connections to close.
   std::chrono::milliseconds stop_timeout{1000};
   std::function<instant()> now{};  ///< the steady clock; required
-  /// The transport opens lines, and does not listen. `listen` only says whether it uses TLS.
+  /// A guest's transport only connects to members (see `line`), and does not listen. `listen` then only selects whether
+  /// it uses TLS.
   bool is_guest{false};
-  /// Learns about handshakes and about this node's certificate. May be null.
+  /// Is notified of the outcome of each connection attempt, and of the status of this node's certificate. May be null.
   std::shared_ptr<cluster::join_guard> join_guard{};
 };
 
@@ -73,7 +74,7 @@ class counting_transport : public cluster::transport {
 void warn_if_unencrypted(const transport_options& options, event_log& log);
 
 /// Whether a frame fits under the in-flight limit, with a sixteenth of the limit to spare. The spare room is for the
-/// frames that a node sends without asking, such as those of watches.
+/// frames that a node sends without checking for room, such as those of watches.
 [[nodiscard]] constexpr bool has_room(std::size_t in_flight, std::size_t frame_bytes, std::size_t bytes_max) noexcept {
   return in_flight + frame_bytes + cluster::transport_overhead_bytes_max + bytes_max / 16 <= bytes_max;
 }

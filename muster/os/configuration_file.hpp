@@ -12,7 +12,7 @@ namespace muster::os {
 /// `invalid_argument` for a syntax error. Each error message names the file; a syntax error also has line and column.
 [[nodiscard]] result<config::property_map> read_configuration(std::string_view file);
 
-/// The same for a `std::filesystem::path`. It is a template to avoid including `<filesystem>`, which is slow to
+/// An overload for `std::filesystem::path`. It is a template to avoid including `<filesystem>`, which is slow to
 /// compile.
 template <typename Path>
 requires requires(const Path& file) { file.native(); }
@@ -20,7 +20,7 @@ requires requires(const Path& file) { file.native(); }
   return read_configuration(file.native());
 }
 
-/// The same for a `std::filesystem::directory_entry`.
+/// An overload for `std::filesystem::directory_entry`.
 template <typename Entry>
 requires requires(const Entry& file) { file.path(); }
 [[nodiscard]] result<config::property_map> read_configuration(const Entry& file) {

@@ -16,7 +16,7 @@
 namespace muster::os {
 namespace {
 
-/// Empty unless it is an IP address.
+/// Formats an IP address. Returns an empty string for any other kind of address.
 std::string numeric_host_of(const sockaddr* address) {
   if (address == nullptr) return {};
   std::array<char, NI_MAXHOST> text{};
@@ -24,7 +24,7 @@ std::string numeric_host_of(const sockaddr* address) {
   return ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0 ? text.data() : "";
 }
 
-/// The type of an interface does not tell, because a machine's real address may be on a bridge too.
+/// Decides by the interface's name, not by its type, because a machine's real address may be on a bridge too.
 bool is_container_interface(std::string_view name) {
   constexpr std::array prefixes{"docker", "podman", "cni", "virbr", "lxcbr", "lxdbr", "veth"};
   const bool is_docker_network = name.starts_with("br-") && name.size() == std::string_view{"br-0123456789ab"}.size();

@@ -22,7 +22,7 @@ struct local_network {
 /// The address from which this machine would reach `numeric_host`. Empty if it has no route. No packet is sent.
 [[nodiscard]] std::string source_address_toward(const std::string& numeric_host);
 
-/// Whether the text is an IP address, or a name that DNS could have.
+/// Whether the text is an IP address or a syntactically valid DNS name.
 [[nodiscard]] bool is_well_formed_host(const std::string& host);
 
 /// Whether the host is a name that suggests a real network: neither an IP address nor a variant of `localhost`.

@@ -8,15 +8,16 @@
 
 namespace muster::os {
 
-/// Reads the steady clock about once in 100 microseconds, and extrapolates in between from the processor's cycle
-/// counter, which takes a third of the time to read. Its usual error is below a microsecond. It may step back by as
-/// much, so it suits measurements but not timeouts. One thread may use it.
+/// A fast clock for metrics. It reads the steady clock about once in 100 microseconds. In between, it extrapolates from
+/// the CPU's cycle counter, which is three times as fast to read. Its usual error is below a microsecond. It may step
+/// back by as much, so it suits measurements but not timeouts. Not thread-safe.
 ///
 /// `Source` has the functions `cycles()` and `now()`.
 template <typename Source>
 class extrapolated_clock {
  public:
-  /// Beyond either limit, it reads the steady clock again. So a counter that jumps causes no larger error.
+  /// `now` reads the steady clock instead of extrapolating beyond either limit. This bounds the error if the counter
+  /// jumps.
   static constexpr std::uint64_t cycles_max = 1U << 18U;
   static constexpr duration extrapolation_max = std::chrono::microseconds{250};
 
@@ -32,7 +33,7 @@ class extrapolated_clock {
   [[gnu::noinline]] instant set_anchor(const Source& source, std::uint64_t cycles) noexcept {
     constexpr std::uint64_t reading_cycles_max = 1000;
     const instant time = source.now();
-    // If the thread was interrupted, the two readings do not belong together.
+    // If the thread was preempted between reading the counter and the clock, the pair is too inexact for an anchor.
     if (source.cycles() - cycles > reading_cycles_max) return time;
     const double share = static_cast<double>(cycles_max) / static_cast<double>(cycles - anchor_cycles_);
     const auto measured = std::chrono::duration_cast<duration>((time - anchor_time_) * share);

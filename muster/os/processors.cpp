@@ -11,7 +11,7 @@
 namespace muster::os {
 namespace {
 
-/// Version 2 has "QUOTA PERIOD" or "max PERIOD" in one file. Version 1 has two files, and -1 for no quota.
+/// cgroup v2 has "QUOTA PERIOD" or "max PERIOD" in one file. cgroup v1 has two files, and -1 for no quota.
 std::optional<std::size_t> quota_of_group(const std::filesystem::path& group) {
   std::int64_t quota = 0;
   std::int64_t period = 0;
@@ -28,14 +28,14 @@ std::optional<std::size_t> quota_of_group(const std::filesystem::path& group) {
 std::optional<std::size_t> processor_quota(const std::filesystem::path& root) {
   std::optional<std::size_t> lowest;
   std::ifstream groups{root / "proc/self/cgroup"};
-  // A line is "NUMBER:CONTROLLERS:/PATH". Version 2 names no controllers.
+  // A line is "NUMBER:CONTROLLERS:/PATH". With cgroup v2, CONTROLLERS is empty.
   for (std::string line; std::getline(groups, line);) {
     const auto first = line.find(':');
     const auto second = line.find(':', first + 1);
     if (second == std::string::npos) continue;
     const std::string controllers = line.substr(first + 1, second - first - 1);
     if (!controllers.empty() && (',' + controllers + ',').find(",cpu,") == std::string::npos) continue;
-    // In a container, the mount may begin at the container's own group, so that only the last step finds it.
+    // Walk up to and including the root of the mount, which in a container may be the container's own cgroup.
     const auto mount = root / "sys/fs/cgroup" / (controllers.empty() ? "" : "cpu");
     for (auto group = std::filesystem::path{line.substr(second + 1)}.relative_path();; group = group.parent_path()) {
       if (const auto quota = quota_of_group(mount / group)) lowest = std::min(*quota, lowest.value_or(*quota));

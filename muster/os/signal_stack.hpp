@@ -7,8 +7,8 @@
 
 namespace muster::os {
 
-/// While it lives, this thread has an alternate stack for signal handlers. Without one, no handler can run after a
-/// stack overflow. It leaves alone a stack that a sanitizer has given the thread.
+/// Gives the current thread an alternate stack for signal handlers, until this object is destroyed. Without one, no
+/// handler can run after a stack overflow. An existing alternate stack, such as a sanitizer's, is kept.
 class signal_stack {
  public:
   signal_stack() {

@@ -22,8 +22,8 @@ class socket_poller {
   /// Fails with `limit_exceeded` if the process has too many open files.
   [[nodiscard]] static result<std::shared_ptr<socket_poller>> make();
 
-  /// Runs `callback` once, as a system turn, when the socket has input or has failed. It must not block, and may find
-  /// nothing to read. Returns false if the kernel watches no more sockets.
+  /// Runs `callback` once, as a system turn, when the socket has input or has failed. The callback must not block, and
+  /// may find nothing to read. Returns false if the kernel cannot watch another socket.
   [[nodiscard]] bool when_readable(int socket, task callback);
   /// Call this before closing the socket. A callback that is already queued still runs.
   void forget(int socket);
@@ -34,9 +34,10 @@ class socket_poller {
 
     [[nodiscard]] bool empty() const noexcept { return turns.empty() && !was_interrupted; }
   };
-  /// For the pool's threads. May return early without events.
+  /// Waits for events on one of the pool's threads. May return early without events.
   [[nodiscard]] events wait(std::optional<duration> timeout);
-  /// Ends one `wait`, or the next one if no thread waits. Calls before that `wait` has ended count as one.
+  /// Wakes one thread in `wait`, or the next thread to call `wait`. Several calls before that thread wakes count as
+  /// one.
   void interrupt() const noexcept;
 
  private:

@@ -15,9 +15,10 @@ class stop_request {
   stop_request& operator=(const stop_request&) = delete;
   ~stop_request();
 
-  /// Any thread may call it.
+  /// Requests the stop. Thread-safe.
   void make() noexcept;
-  /// Calls `on_ready` once the signals are handled, and blocks. One thread of the process may wait at a time.
+  /// Installs the signal handlers, calls `on_ready`, and blocks until a stop is requested. Only one thread of the
+  /// process may wait at a time.
   void wait(const std::function<void()>& on_ready);
 
  private:

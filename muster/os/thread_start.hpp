@@ -15,8 +15,8 @@ inline sigset_t all_signals() noexcept {
   return out;
 }
 
-/// All but those that are meant for the thread that causes them: its faults, and the ticks of a profiler. If a fault's
-/// signal is blocked, the kernel ends the process without calling the handler.
+/// All signals except those that are directed at the thread that causes them: faults and profiler ticks. If a fault's
+/// signal is blocked, the kernel kills the process without calling the handler.
 inline sigset_t signals_for_the_process() noexcept {
   sigset_t out = all_signals();
   for (const int own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGSYS, SIGPROF, SIGVTALRM})

@@ -29,11 +29,13 @@ class turn_chain {
   /// not run here because of `kind` or `length_max`. The caller must schedule that successor.
   [[nodiscard]] static runnable* run(const void* pool, runnable& first, thread_kind kind, int& length) noexcept;
 
-  /// Records that this thread sends a message, and returns whether it may run the receiver as a `thread_kind::sender`.
-  /// A brief turn may not, because it can have a successor; so chains nest only once. Nor may a thread that sends
-  /// without a pause, because the pool then handles many of its messages in one turn.
+  /// Records that this thread sends a message. Returns whether it may run the receiver inline, as a
+  /// `thread_kind::sender`.
+  ///
+  /// The result is false in a brief turn, which can have a successor instead; so chains nest only once. It is also
+  /// false if the thread sends in rapid succession, because the pool can then handle many of its messages in one turn.
   [[nodiscard]] static bool record_send() noexcept;
-  /// Records that this thread has run out of work. That counts as a pause, however short it is.
+  /// Records that this thread has run out of work, so that its next send does not count as being in rapid succession.
   static void record_pause() noexcept;
   /// True if this thread is running a turn of `pool` as a `thread_kind::sender`.
   [[nodiscard]] static bool is_on_sender_thread(const void* pool) noexcept;

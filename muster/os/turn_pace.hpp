@@ -12,13 +12,13 @@ namespace muster::os {
 /// Tells whether a pool's turns follow each other faster than a thread can wake up.
 class turn_pace {
  public:
-  /// Fewer turns say nothing about the pace.
+  /// The minimum number of turns for a measurement.
   static constexpr std::uint64_t turns_min = 16;
   /// About the time that a thread needs to wake up.
   static constexpr duration rapid_turn_max{std::chrono::microseconds{10}};
 
-  /// Judges the turns since the last judgement. `turns_started` counts all turns so far, and `busy_threads` have shared
-  /// the work.
+  /// Returns whether the turns since the last measurement were rapid. `turns_started` counts all turns so far.
+  /// `busy_threads` is the number of threads that ran them.
   [[nodiscard]] bool judge_rapid(std::uint64_t turns_started, std::size_t busy_threads, instant now) noexcept {
     const std::uint64_t turns = turns_started - turns_judged_;
     if (turns < turns_min) return false;

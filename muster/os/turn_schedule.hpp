@@ -66,7 +66,7 @@ class turn_schedule {
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
-  /// These turns have run in the shared slot of another one.
+  /// Counts turns that have run as followers (see `turn_threads`), and so did not pass through `start_turn`.
   void count_followers(std::uint64_t count) noexcept { shared_.started += count; }
   void finish_turn(slot turn_slot) noexcept;
   /// Frees the shared slot of a running turn. When that turn ends, pass `slot::lent` to `finish_turn`.

@@ -35,11 +35,11 @@ constexpr std::size_t checked_threads_max = 32;
 /// The length of a nap, to which Linux adds a slack of 50 microseconds. If an actor sends a message amid rapid turns
 /// and then blocks, the receiver waits this long.
 constexpr duration nap_length{std::chrono::microseconds{50}};
-/// After this many followers, their thread reads the sockets and reports its pace.
+/// After running this many followers in a row, a thread polls the sockets and updates the count of turns.
 constexpr std::uint64_t followers_max = 31;
 
-/// Takes the schedule's lock. Its holder keeps it far shorter than a thread needs to sleep and wake up, so try a few
-/// times first.
+/// Takes the schedule's lock, and spins briefly before it blocks. The lock is held for far less time than a thread
+/// needs to sleep and wake up.
 void lock_eagerly(std::unique_lock<std::mutex>& lock) {
   constexpr int attempts_max = 32;
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
@@ -101,7 +101,8 @@ void turn_threads::execute(runnable& turn, urgency turn_urgency) {
   const bool may_follow = self != nullptr && self->keeps_followers_of == this && turn.turns() == turn_kind::plain &&
                           allows_followers_ && self->follower == nullptr;
   if (may_follow) {
-    // The lookout writes `allows_followers_` before it reads the followers. So one of us sees the other's write.
+    // The lookout clears `allows_followers_` and then reads `follower`. This thread sets `follower` and then reads
+    // `allows_followers_`. So at least one of the two sees the other's write.
     self->follower = &turn;
     if (allows_followers_ || self->follower.exchange(nullptr) == nullptr) return;
   }
@@ -210,7 +211,7 @@ void turn_threads::work() noexcept {
     if (blocking_since) blocking_pace_.handle_started(*blocking_since);
     successor = run(self, *turn, chain_length, lock);
     if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
-    // A pool without an idle thread must read too, or its node would miss probes.
+    // If no idle thread polls the sockets, poll them between turns. Otherwise a busy node would miss probes.
     if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
     schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
     if (std::exchange(self.lent_while_computing, false)) --lending_.computing_lenders;
@@ -278,7 +279,7 @@ bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::o
   self.parker.spin(spin_);
   self.parker.sleep(timeout);
   lock.lock();
-  // This thread may have been the lookout.
+  // This thread may have been the lookout, so queue all followers. Otherwise they could be stuck behind long turns.
   allows_followers_ = false;
   for (worker* const other : workers_) queue_follower(*other);
   wake_monitor_if_needed();

@@ -36,9 +36,9 @@ namespace muster::os {
 /// work by itself. Meanwhile no thread is woken for a single user turn, which a busy thread will most likely take
 /// first.
 ///
-/// A thread that naps or is waking up is a *lookout*. While there is one and no turn waits, a turn may keep one turn
-/// that it schedules as its *follower*, which runs next in the same slot and needs no lock. If the first turn lasts,
-/// the lookout takes the follower away, so that waits no longer than in the queue.
+/// A thread that naps or is waking up is a *lookout*. While there is a lookout and the queue is empty, a running turn
+/// may keep one turn that it schedules as its *follower*. The follower runs next in the same slot, without the lock.
+/// If the first turn takes long, the lookout queues the follower, which thus waits no longer than a queued turn.
 ///
 /// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
 /// looks for turns that take too long, so `execute` never spends time on either.
@@ -72,7 +72,7 @@ class turn_threads {
   [[nodiscard]] instant check_threads();
   /// See `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
-  /// Without what only the `turn_watch` knows.
+  /// The pool's metrics, except those that `turn_watch` collects.
   [[nodiscard]] actor_kernel::executor_figures figures();
   /// Makes the poller at the first call. From then on idle threads wait in it, instead of on their parkers.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
@@ -92,7 +92,7 @@ class turn_threads {
   };
   /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check`, or as soon as it can.
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
-  /// What `check_threads` remembers.
+  /// The state that `check_threads` keeps between calls, to decide when to lend slots.
   struct lending {
     instant next_check{};
     int quick_checks_left{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
@@ -107,7 +107,7 @@ class turn_threads {
     void operator()() const noexcept;
   };
 
-  /// Null on a thread of no pool.
+  /// The current thread's worker, or null if the thread does not belong to a pool.
   [[nodiscard]] static worker*& this_worker() noexcept;
   void work() noexcept;
   void enqueue(runnable& turn, urgency turn_urgency);
@@ -148,7 +148,7 @@ class turn_threads {
   std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
   std::shared_ptr<socket_poller> poller_;  // never changes once it is set
   std::size_t polling_{0};                 // threads in `poll`
-  bool is_interrupting_{false};            // the poller was interrupted, and no thread has come back with that yet
+  bool is_interrupting_{false};            // the poller was interrupted, and no thread has received that event yet
   turn_pace pace_;
   actor_kernel::blocking_pace blocking_pace_;
   bool is_napping_{false};  // a thread will look at the schedule soon, even if it is not woken

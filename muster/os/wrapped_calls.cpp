@@ -1,6 +1,6 @@
-// The C library's functions that start a program without `fork`. The linker's option `--wrap=NAME` leads a program's
-// calls of NAME to `__wrap_NAME`, and `__real_NAME` to the C library (ld(1)). Unless a thread has called
-// `unblock_signals_in_started_programs`, the C library does its work as usual.
+// Wrappers that unblock signals in the programs that `posix_spawn`, `system` and `popen` start without `fork`. The
+// linker's option `--wrap=NAME` redirects calls of NAME to `__wrap_NAME`, and calls of `__real_NAME` to the C library
+// (ld(1)). Unless a thread has called `unblock_signals_in_started_programs`, the C library does its work as usual.
 //
 // The symbols `__real_*` exist only with those options. So this file is compiled alone, and no other file refers to it:
 // a program that is linked without the options does not get it.
@@ -102,7 +102,7 @@ FILE* open_command(const char* command, std::string_view mode, std::map<int, pid
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return nullptr;
   const int own_end = reads ? ends[0] : ends[1];
   const int shell_end = reads ? ends[1] : ends[0];
-  // An entry stays behind if its stream was closed without `wrapped_pclose`.
+  // Remove stale entries for these descriptors, left by streams that were closed without `wrapped_pclose`.
   for (const int end : ends) shells.erase(end);
 
   FILE* const stream = ::fdopen(own_end, reads ? "r" : "w");
