@@ -67,7 +67,7 @@ class threaded_port final : public port {
     if (const duration delay = backoff_.next_call_at() - os::now(); delay > duration::zero()) {
       std::unique_lock lock{mutex_};
       if (changed_.wait_for(lock, delay, [this] { return is_stopping_; })) {
-        return fail(errc::unavailable, "the port has stopped");
+        return fail(errc::unavailable, "the client of the arbiter is shutting down");
       }
     }
     auto outcome = failover_.call(next.wanted);
@@ -86,9 +86,10 @@ class threaded_port final : public port {
 
   void work() {
     while (const auto next = wait_for_call()) {
-      auto outcome = os::now() < next->called_at + wait_max_
-                         ? execute(*next)
-                         : fail(errc::timed_out, "earlier calls to the arbiter took too long");
+      auto outcome =
+          os::now() < next->called_at + wait_max_
+              ? execute(*next)
+              : fail(errc::timed_out, "the request was not sent, because earlier calls to the arbiter took too long");
       if (const std::lock_guard lock{mutex_}; is_stopping_) return;
       next->done(std::move(outcome));
     }

@@ -45,7 +45,7 @@ class etcd_back_end final : public back_end {
     const auto encoded = response->text_at("/kvs/0/value");
     const auto value = from_base64(encoded);
     const bool is_cut = encoded.size() % 4 != 0;  // etcd always pads
-    if (revision.empty() || !value || is_cut) return response->failure("the answer is damaged");
+    if (revision.empty() || !value || is_cut) return response->failure("the record in etcd's answer is malformed");
     return at_revision(revision, *value);
   }
 
@@ -166,7 +166,9 @@ class etcd_back_end final : public back_end {
     const auto response = check(json_response{*incoming}, incoming->body);
     if (!response) return fail(response.error());
     auto token = response->text_at("/token");
-    if (token.empty() || token.find_first_of("\r\n") != std::string::npos) return response->failure("no valid token");
+    if (token.empty() || token.find_first_of("\r\n") != std::string::npos) {
+      return response->failure("etcd's answer to the login contains no valid token");
+    }
     token_ = std::move(token);
     return {};
   }

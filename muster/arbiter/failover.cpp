@@ -26,13 +26,14 @@ result<record> failover::call(const request& wanted) {
     const auto& failure = outcome.error();
     if (failure.code == errc::conflict) {
       if (!may_have_written) return fail(failure);
-      return fail(errc::outcome_unknown, "the record has changed, perhaps by this write, whose answer was lost");
+      return fail(errc::outcome_unknown,
+                  "the arbiter's record has changed; this write may have succeeded, but its answer was lost");
     }
     may_have_written |= wanted.replacement && failure.code == errc::outcome_unknown;
     failures[preferred_] = fmt::format("at {}: {}", settings_.endpoints[preferred_], failure.message);
   }
-  return fail(may_have_written ? errc::outcome_unknown : errc::unavailable, "{} fails {}", settings_.kind,
-              fmt::join(failures, "; "));
+  return fail(may_have_written ? errc::outcome_unknown : errc::unavailable, "the request to {} failed {}",
+              settings_.kind, fmt::join(failures, "; "));
 }
 
 duration failover::take_retry_after() {

@@ -108,7 +108,8 @@ class kubernetes_back_end final : public back_end {
     const auto& space = settings_.kubernetes_namespace;
     if (response.status() == 401) return "the token or certificate is not accepted";
     if (response.status() == 403) {
-      return fmt::format("the account needs get, create and update for the Lease {}/{}", space, settings_.key);
+      return fmt::format("permission denied: the account needs get, create and update for the Lease {}/{}", space,
+                         settings_.key);
     }
     if (response.text_at("/details/kind") == "namespaces") return fmt::format("there is no namespace {}", space);
     const auto reason = response.text_at("/reason");

@@ -24,7 +24,11 @@ std::string given_or_variable(const std::string& given, const char* name) {
 /// Consul may still rely on it.
 void warn_if_unused(const agent_link& link, const char* variable, const std::string& given, const char* own_variable) {
   if (given_or_variable({}, variable).empty() || !given_or_variable(given, own_variable).empty()) return;
-  link.write(event{severity::warning, "variable_not_used"}.with("name", variable).with("instead", own_variable));
+  link.write(event{severity::warning, "variable_not_used"}
+                 .with("name", variable)
+                 .with("instead", own_variable)
+                 .with("message", fmt::format("Muster ignores the environment variable {}; set {} instead", variable,
+                                              own_variable)));
 }
 
 }  // namespace
@@ -86,7 +90,7 @@ result<curl::http_response> agent_link::call(curl::http_client& client, curl::ht
   const bool lacks_right = answer->status == 401 || answer->status == 403;
   return fail(lacks_right ? errc::permission_denied : errc::unavailable, "the agent at {} answers {} ({}){}",
               access_.url, answer->status, printable(trim(answer->body, " \r\n").substr(0, shown_bytes_max)),
-              lacks_right ? "; MUSTER_TOKEN gives the program a token" : "");
+              lacks_right ? "; set MUSTER_TOKEN to an authorized token" : "");
 }
 
 bool agent_link::is_hanging() const { return os::now() < hangs_until_->load(); }

@@ -101,7 +101,7 @@ TEST(an_offer, that_is_refused_says_why_once_and_keeps_trying) {
   const auto listed = server.client().offer({.name = "web", .port = 80});
   ASSERT_TRUE(server.gets("/service/register ", 4));
   EXPECT_THAT(listed.status().error().message, HasSubstr("answers 403"));
-  EXPECT_THAT(server.log.lines(), ::testing::ElementsAre(HasSubstr("MUSTER_TOKEN gives the program a token")));
+  EXPECT_THAT(server.log.lines(), ::testing::ElementsAre(HasSubstr("set MUSTER_TOKEN to an authorized token")));
   server.refuse("nothing");
   EXPECT_TRUE(listed.status(30s));
 }
@@ -174,7 +174,7 @@ TEST(a_watch, keeps_its_last_list_while_the_agent_fails_or_knows_nothing) {
             (service_instance{.port = 81, .address = "10.0.0.1", .id = "i81"}));
   server.answer_reads({.body = "<html>"});
   EXPECT_TRUE(shows(watch, 2, /*is_stale=*/true));
-  EXPECT_TRUE(server.log.wait_for("service_list_stale", "no list of instances"));
+  EXPECT_TRUE(server.log.wait_for("service_list_stale", "not a list of instances"));
   server.list({81});
   EXPECT_TRUE(shows(watch, 1));
   server.list({}, "X-Muster-Stale: true\r\n");

@@ -108,10 +108,12 @@ result<std::vector<service_instance>> read_instances(std::string_view body) try 
   const auto answer = parse_in(memory, body);
   const auto has_service = [](const json::value& entry) { return member_at(entry, "/Service").is_object(); };
   if (!answer.is_array() || !std::ranges::all_of(answer.get_array(), has_service)) {
-    return fail(errc::incompatible, "the answer is no list of instances, so MUSTER_ADDR may not lead to an agent");
+    return fail(errc::incompatible,
+                "the answer is not a list of instances; check that MUSTER_ADDR is the address of an agent");
   }
   if (answer.get_array().size() > answer_instances_max) {
-    return fail(errc::limit_exceeded, "the answer has more than {} instances", answer_instances_max);
+    return fail(errc::limit_exceeded, "the agent's answer has more than {} instances, which is the limit",
+                answer_instances_max);
   }
   std::vector<service_instance> out;
   for (const auto& entry : answer.get_array()) {
@@ -119,7 +121,7 @@ result<std::vector<service_instance>> read_instances(std::string_view body) try 
   }
   return out;
 } catch (const std::bad_alloc&) {
-  return fail(errc::limit_exceeded, "the answer of {} bytes needs too much memory", body.size());
+  return fail(errc::limit_exceeded, "the agent's answer of {} bytes needs too much memory to parse", body.size());
 }
 
 }  // namespace muster::client

@@ -38,8 +38,9 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
         case agent_call::verb::repeat: return;
       }
     } catch (const refused& failure) {
-      self.write(
-          event{severity::error, "discovery_limit_reached"}.with("service", key).with("message", failure.what()));
+      self.write(event{severity::error, "discovery_limit_reached"}
+                     .with("service", key)
+                     .with("message", std::string{"the offer or subscription was rejected: "} + failure.what()));
     }
   }
 

@@ -96,7 +96,8 @@ class follower::query_loop {
   /// Returns the pause before the next query.
   duration handle_failure(const error& cause) {
     if (is_waking_) {
-      write_once(event{severity::warning, "service_not_woken"}, cause, logged_wake_failure_);
+      write_once(event{severity::warning, "service_not_woken"}, cause, logged_wake_failure_,
+                 "the request to start the service on demand has failed; the client keeps trying");
       return duration{0};
     }
     if (cause.code == errc::permission_denied) {
@@ -106,7 +107,9 @@ class follower::query_loop {
     index_.clear();
     const auto pause = backoff_.count_failure();
     if (backoff_.is_lasting()) {
-      write_once(event{severity::warning, "service_list_stale"}, cause, logged_failure_);
+      write_once(
+          event{severity::warning, "service_list_stale"}, cause, logged_failure_,
+          "the service's instances cannot be fetched, so the client keeps its last list and retries; check the agent");
       publish({view_->instances, /*is_stale=*/true}, /*is_answer=*/false);
     }
     return pause;
@@ -115,18 +118,20 @@ class follower::query_loop {
   /// Warns if ACLs may have hidden instances. Consul reports such filtering only to a caller that has a token.
   void warn_if_filtered(curl::http_response& answer, bool is_empty) {
     const auto warn = [this](const char* why) {
-      write_once(event{severity::warning, "service_list_filtered"}, {errc::permission_denied, why}, logged_filter_);
+      write_once(event{severity::warning, "service_list_filtered"}, {errc::permission_denied, why}, logged_filter_,
+                 "the list of instances may be incomplete; set MUSTER_TOKEN to a token that can read the service and "
+                 "its nodes");
     };
     if (answer.headers["x-consul-results-filtered-by-acls"] == "true") {
       warn("the agent hides instances, because the token may not read the service or their nodes");
     } else if (is_empty && !link_->has_token() && answer.headers["x-consul-default-acl-policy"] == "deny") {
-      warn("the agent may hide instances from a program without a token; MUSTER_TOKEN gives it one");
+      warn("the agent may hide instances from a program without a token");
     }
   }
 
-  void write_once(event entry, const error& cause, std::string& logged) {
+  void write_once(event entry, const error& cause, std::string& logged, std::string_view message) {
     if (std::exchange(logged, cause.message) == cause.message) return;
-    link_->write(entry.with("service", name_).with("why", cause.message));
+    link_->write(entry.with("service", name_).with("why", cause.message).with("message", message));
   }
 
   /// Returns whether the view has changed.
@@ -145,14 +150,19 @@ class follower::query_loop {
 
   void call_back() {
     const auto report = [this](std::string_view why) {
-      link_->write(event{severity::error, "service_callback_failed"}.with("service", name_).with("why", why));
+      link_->write(event{severity::error, "service_callback_failed"}
+                       .with("service", name_)
+                       .with("why", why)
+                       .with("message",
+                             "the callback that was passed to agent::follow has thrown an exception; it is called "
+                             "again at the next change"));
     };
     try {
       on_change_(*view_);
     } catch (const std::exception& failure) {
       report(failure.what());
     } catch (...) {
-      report("it has thrown something that is no std::exception");
+      report("the thrown value is not a std::exception");
     }
   }
 

@@ -29,7 +29,11 @@ void renewer::replace(ttl_offer offer) {
 }
 
 result<void> renewer::status(duration patience) const {
-  if (!process_.is_this()) return fail(errc::unavailable, "the registration was made before a fork; offer again");
+  if (!process_.is_this()) {
+    return fail(
+        errc::unavailable,
+        "the registration was made before a fork and belongs to the parent process; call offer again in this process");
+  }
   std::unique_lock lock{mutex_};
   changed_.wait_for(lock, bounded(patience), [this] { return status_.has_value(); });
   return status_;
@@ -54,8 +58,12 @@ void renewer::work(const std::stop_token& stop) {
       pause = std::min(pause, backoff.count_failure());
       const auto& why = outcome.error().message;
       if (backoff.is_lasting() && std::exchange(logged_failure, why) != why) {
-        link_->write(
-            event{severity::warning, "service_not_registered"}.with("id", offer->instance.id).with("why", why));
+        link_->write(event{severity::warning, "service_not_registered"}
+                         .with("id", offer->instance.id)
+                         .with("why", why)
+                         .with("message",
+                               "the instance cannot be registered or renewed, so callers may not find it; the client "
+                               "keeps trying; check the agent"));
       }
     }
     lock.lock();

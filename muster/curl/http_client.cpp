@@ -27,11 +27,12 @@ result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
   const auto unusable = [&](const std::string& file, std::string_view content) {
     ERR_clear_error();
-    return fail(errc::invalid_argument, "{} file '{}' must be readable and have {} as PEM", owner, file, content);
+    return fail(errc::invalid_argument, "{} file '{}' must be readable and contain {} in PEM format", owner, file,
+                content);
   };
   const int has_authorities = files.ca_file.empty() ? SSL_CTX_set_default_verify_paths(context)
                                                     : SSL_CTX_load_verify_file(context, files.ca_file.c_str());
-  if (has_authorities != 1) return unusable(files.ca_file, "an authority's certificate");
+  if (has_authorities != 1) return unusable(files.ca_file, "a CA certificate");
   if (files.cert_file.empty()) return {};
   if (SSL_CTX_use_certificate_chain_file(context, files.cert_file.c_str()) != 1) {
     return unusable(files.cert_file, "a certificate");
@@ -86,7 +87,7 @@ struct http_attempt {
 
   [[nodiscard]] std::string explain(const curl::transfer& transfer, CURLcode code) const {
     if (!failure.empty()) return failure;
-    if (code == CURLE_FILESIZE_EXCEEDED || code == CURLE_WRITE_ERROR) return "body limit exceeded";
+    if (code == CURLE_FILESIZE_EXCEEDED || code == CURLE_WRITE_ERROR) return "the answer is too large";
     const bool is_repeat_refused = has_sent && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST ||
                                                 code == CURLE_ABORTED_BY_CALLBACK);
     return transfer.describe(is_repeat_refused ? CURLE_GOT_NOTHING : code);

@@ -74,7 +74,9 @@ void agent::add_offer(context& self, agent_call& call) {
   for (const auto& known : offers_) total += is_replaced(known) ? 0 : encoded_bytes_of(known.second);
   if (total > offered_bytes_max) {
     return report_limit(self, call.instance.name,
-                        fmt::format("a program's offers may have at most {} bytes", offered_bytes_max));
+                        fmt::format("the offer was rejected: a program's offers may have at most {} bytes in total; "
+                                    "withdraw other offers, or shorten their tags and metadata",
+                                    offered_bytes_max));
   }
   std::erase_if(offers_, is_replaced);
   offers_.emplace_back(call.user, std::move(call.instance));
@@ -85,7 +87,10 @@ void agent::add_offer(context& self, agent_call& call) {
 void agent::add_subscription(context& self, const agent_call& call) {
   const auto& name = call.instance.name;
   if (followed_.size() >= followed_max && !followed_.contains(in_lower_case(name))) {
-    return report_limit(self, name, fmt::format("a program may follow at most {} services", followed_max));
+    return report_limit(self, name,
+                        fmt::format("the subscription was rejected: a program may follow at most {} services; "
+                                    "unsubscribe from another one first",
+                                    followed_max));
   }
   auto& service = followed_[in_lower_case(name)];
   std::erase_if(service.subscriptions, [&](const subscription& known) { return known.subscriber.ref() == call.user; });

@@ -35,9 +35,10 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
   if (!reason || mentioned.incarnation <= highest_refused_own_incarnation_) return;
   highest_refused_own_incarnation_ = mentioned.incarnation;
   forgotten_self_ = gossip::forgotten_self{*reason, from, highest_refused_own_incarnation_};
-  events_.push_back({event_kind::forgotten_self, self_,
-                     fmt::format("{} rejects {} (reason: {}): this node needs an incarnation above {}", from, mentioned,
-                                 to_string(*reason), highest_refused_own_incarnation_)});
+  events_.push_back(
+      {event_kind::forgotten_self, self_,
+       fmt::format("{} rejects {} (reason: {}): this node rejoins automatically with an incarnation above {}", from,
+                   mentioned, to_string(*reason), highest_refused_own_incarnation_)});
 }
 
 void replicator::state::supersede(const origin_id& older, const origin_id& newer, instant now) {

@@ -105,9 +105,9 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     send(origin, forgotten{members_.highest_forgotten(origin.node)});
     refused_members_.insert_or_assign(origin.node, origin.incarnation);
     report(event_kind::forgotten_came_back, origin,
-           fmt::format(
-               "{} was announced as a member although it was removed earlier: it is told to take a new incarnation",
-               origin),
+           fmt::format("{} was announced as a member although it was removed earlier: this node tells it to rejoin "
+                       "with a new incarnation",
+                       origin),
            now);
     return;
   }
@@ -184,7 +184,9 @@ void replicator::state::handle_message(const origin_id& from, const message& con
       send(from, forgotten{members_.highest_forgotten(from.node)});
       report(
           event_kind::forgotten_came_back, from,
-          fmt::format("{} sent a message although it was removed earlier: it is told to take a new incarnation", from),
+          fmt::format(
+              "{} sent a message although it was removed earlier: this node tells it to rejoin with a new incarnation",
+              from),
           now);
     }
     return;
@@ -199,7 +201,9 @@ void replicator::state::handle_tick(instant now) {
   }
   for (const snapshot_receiver::failed_transfer& transfer : failed_transfers) {
     report(event_kind::transfer_failed, transfer.origin,
-           fmt::format("the transfer of the registrations of {} from {} has stalled", transfer.origin, transfer.source),
+           fmt::format("the transfer of the registrations of {} from {} has stalled and will be retried; if this "
+                       "repeats, check the network",
+                       transfer.origin, transfer.source),
            now);
   }
   if (now < next_comparison_) return;

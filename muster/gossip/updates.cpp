@@ -89,7 +89,10 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
     case origin_table::outcome::done: return;
     case origin_table::outcome::left_out:
       report(event_kind::over_bound, origin.id,
-             fmt::format("{}: the excess is left out on this node", table_.last_rejection()), now);
+             fmt::format("{}: this node ignores the registrations that exceed the limit; give all nodes the same, "
+                         "sufficient limits in gossip::options",
+                         table_.last_rejection()),
+             now);
       return;
     case origin_table::outcome::diverged:
       report(event_kind::diverged, origin.id,
@@ -125,7 +128,9 @@ void replicator::state::handle(const origin_id& from, const chunk& chunk, instan
   if (!progress.completed) return;
   snapshot_receiver::completed_transfer& transfer = *progress.completed;
   if (!transfer.matches_summary) {
-    report_malformed(from, fmt::format("all chunks of {}, which do not match its checksum", transfer.origin), now);
+    report_malformed(
+        from, fmt::format("a snapshot of the registrations of {} that does not match its checksum", transfer.origin),
+        now);
     return;
   }
   install_snapshot(from, transfer.origin, transfer.summary, std::move(transfer.content), /*is_chunked=*/true, now);

@@ -57,7 +57,7 @@ void participant::protocol::advance(instant now) {
       // The other members may have removed this incarnation and already forgotten the removal. Then no removal notice
       // would ever arrive. So this process rejoins as a new incarnation, without waiting for a notice.
       request_rejoin(self_->incarnation, /*invited_by=*/{},
-                     "this process was paused for longer than removed members are remembered");
+                     "this process was paused for so long that the other members may have removed and forgotten it");
     }
   }
   now_with_pauses_ = now;

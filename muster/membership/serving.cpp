@@ -107,8 +107,9 @@ void participant::protocol::update_lease() {
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
   for (const slot index : changes.to_probe) start_probe(index, /*is_urgent=*/true);
   if (changes.must_rejoin && is_staying) {
-    request_rejoin(self_->incarnation, /*invited_by=*/{},
-                   "a removed member may have taken over the work of this incarnation");
+    request_rejoin(
+        self_->incarnation, /*invited_by=*/{},
+        "a removed member may still be running, and may have taken over the singletons and entities of this process");
   }
 }
 

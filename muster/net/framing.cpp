@@ -122,7 +122,9 @@ result<void> message_decoder::decode(byte_view input, decoded_messages& out) {
   }
   while (input.size() >= header_bytes) {
     if (!std::ranges::equal(input.first(type_offset), magic_and_versions)) {
-      return fail(errc::corrupt, "the peer does not speak the protocol of a cluster");
+      return fail(errc::corrupt,
+                  "the peer does not speak Muster's cluster protocol; check the port, and that both nodes use TLS or "
+                  "neither does");
     }
     const std::size_t size = boost::endian::load_little_u32(&input[size_offset]);
     if (size < header_bytes || size > message_bytes_max_) {

@@ -93,7 +93,8 @@ void line::read() {
   lock.unlock();
   if (is_open) return deliver(std::move(input.frames));
   context_->receiver.handle_line_frames(address_, std::move(input.frames), peer_name_);
-  fail(input.has_reply ? "it runs a release before 0.6.0, or Ice's transport, and so admits no guests" : "");
+  fail(input.has_reply ? "it does not accept guests, because it runs a release before 0.6.0 or uses Ice's transport"
+                       : "");
 }
 
 void line::deliver(std::vector<bytes> frames) {

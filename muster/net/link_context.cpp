@@ -150,7 +150,8 @@ bool link_context::is_somebody_else(const std::string& address, bool is_this_pro
   return is_misnamed;
 }
 
-void link_context::log_failure(std::string_view event_name, const std::string& address, std::string_view reason) {
+void link_context::log_failure(std::string_view event_name, const std::string& address, std::string_view reason,
+                               std::string_view message) {
   if (is_stopped) return;
   constexpr std::size_t logged_failures_max = 1024;
   {
@@ -159,7 +160,7 @@ void link_context::log_failure(std::string_view event_name, const std::string& a
   }
   std::string line{reason};
   std::ranges::replace(line, '\n', ' ');
-  log.write(event{severity::warning, event_name}.with("address", address).with("why", line));
+  log.write(event{severity::warning, event_name}.with("address", address).with("why", line).with("message", message));
 }
 
 void link_context::clear_failure(const std::string& address) {
@@ -174,7 +175,9 @@ std::optional<cluster_address> link_context::usable_address(const std::string& a
     log_failure("node_address_not_usable", address,
                 !parsed     ? parsed.error().message
                 : is_secure ? "this node uses only TLS"
-                            : "this node cannot connect with TLS because it listens without it");
+                            : "this node cannot connect with TLS because it listens without it",
+                "this node cannot use the address, and sends nothing to it; correct the address, and use TLS on all "
+                "nodes or on none");
     return std::nullopt;
   }
   return *parsed;
@@ -193,7 +196,9 @@ void link_context::report_own_address(const std::string& address, std::string_vi
   log_failure("node_address_is_own", address,
               fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
                           "one that is unique (cluster.published)",
-                          expected_name));
+                          expected_name),
+              "another node publishes an address that this machine also has; if that node stays unreachable, set "
+              "cluster.published there");
 }
 
 void link_context::report_misnamed(const std::string& address, std::string_view peer_name,
@@ -201,15 +206,21 @@ void link_context::report_misnamed(const std::string& address, std::string_view 
   ++counters.misnamed;
   log_failure(
       "node_misnamed", address,
-      fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected_name));
+      fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected_name),
+      "the connection was closed because the peer's certificate has the wrong name; give that node a certificate with "
+      "its own name");
 }
 
 void link_context::report_unnamed() {
   if (++counters.unnamed == 1) {
-    log.write(event{severity::warning, "node_unnamed"}.with(
-        "why",
-        "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; its frames are "
-        "dropped"));
+    log.write(
+        event{severity::warning, "node_unnamed"}
+            .with("why",
+                  "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; its frames are "
+                  "dropped")
+            .with("message",
+                  "this node ignores a peer whose certificate has no node name; give that peer a certificate with its "
+                  "name"));
   }
 }
 

@@ -101,7 +101,11 @@ struct link_context {
   [[nodiscard]] bool is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name);
 
   /// Logs only the first failure for each address. After `clear_failure(address)`, the next failure is logged again.
-  void log_failure(std::string_view event_name, const std::string& address, std::string_view reason);
+  /// `message` states the consequence and the remedy. Its default describes a failed attempt to connect.
+  void log_failure(std::string_view event_name, const std::string& address, std::string_view reason,
+                   std::string_view message =
+                       "this node cannot connect to the address; if this persists, check the address, the firewall, "
+                       "and that the other node is running");
   void clear_failure(const std::string& address);
 
   /// Checks an address that came from another node. Counts and logs one that is malformed or differs in its use of TLS.

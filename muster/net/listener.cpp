@@ -78,8 +78,9 @@ void listener::accept(int socket) {
   if (sockets_.empty()) return;
   auto accepted = accept_from(socket);
   if (!accepted) {
-    context_->log_failure("node_not_reached", address_,
-                          "this node cannot accept connections: " + accepted.error().message);
+    context_->log_failure(
+        "node_not_reached", address_, "this node cannot accept connections: " + accepted.error().message,
+        "other nodes cannot connect to this node; check this process's limit of open files (ulimit -n)");
     return context_->loop.after(accept_pause, again);
   }
   context_->loop.when_ready(socket, readiness::readable, again);

@@ -184,7 +184,8 @@ result<std::shared_ptr<counting_transport>> make_socket_transport(transport_opti
                                                                   std::shared_ptr<os::socket_poller> poller) {
   if (const auto setting = setting_that_needs_ice(options)) {
     if (options.is_guest) {
-      return fail(errc::invalid_argument, "{} needs Ice's transport, which a guest lacks", *setting);
+      return fail(errc::invalid_argument, "{} needs Ice's transport, which a guest cannot use; remove that setting",
+                  *setting);
     }
     return fail(errc::invalid_argument, "{} needs Ice; remove it, or link muster::runtime, not muster::actors",
                 *setting);

@@ -32,8 +32,10 @@ result<void> check_same_name(const X509* old_certificate, const X509* new_certif
   const std::string old_name = node_name_in(old_certificate);
   const std::string new_name = node_name_in(new_certificate);
   if (new_name == old_name) return {};
-  return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate has the name '{}'; expected '{}'", new_name,
-              old_name);
+  return fail(errc::invalid_argument,
+              "IceSSL.CertFile: the certificate has the name '{}'; expected '{}', because a running node cannot change "
+              "its name",
+              new_name, old_name);
 }
 
 }  // namespace
@@ -63,7 +65,7 @@ result<void> tls_files::start(renewal_callback on_renewal) {
   try {
     thread_.emplace(os::strand::options{.name = "tls-files"});
   } catch (const std::system_error& exception) {
-    return fail(errc::limit_exceeded, "the thread that watches the files of TLS cannot start: {}", exception.what());
+    return fail(errc::limit_exceeded, "the thread that watches the TLS files cannot start: {}", exception.what());
   }
   check_later();
   return {};

@@ -59,7 +59,8 @@ result<void> check_limits_and_timeouts(const transport_options& options) {
                 options.in_flight_bytes_max, 2 * options.frame_bytes_max);
   }
   if (options.connect_timeout <= std::chrono::milliseconds{0} || options.stop_timeout <= std::chrono::milliseconds{0}) {
-    return fail(errc::invalid_argument, "the transport's timeouts are {} ms and {} ms; both must be above 0",
+    return fail(errc::invalid_argument,
+                "the transport's connect_timeout is {} ms and its stop_timeout is {} ms; both must be above 0",
                 options.connect_timeout.count(), options.stop_timeout.count());
   }
   if (options.silence_timeout < std::chrono::seconds{1}) {
@@ -131,7 +132,10 @@ void warn_if_unencrypted(const transport_options& options, event_log& log) {
                   .with("listen", options.listen)
                   .with("why",
                         "any process that reaches this address can impersonate any node of the cluster; "
-                        "listen with ssl, or at the loopback address"));
+                        "listen with ssl, or at the loopback address")
+                  .with("message",
+                        "cluster traffic is neither encrypted nor authenticated; use an ssl endpoint in cluster.listen "
+                        "unless you trust the network"));
     return;
   }
 }

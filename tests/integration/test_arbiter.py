@@ -72,14 +72,14 @@ class ThreeMembers(PortTests, unittest.TestCase):
 
     def test_another_kind_of_server_is_not_taken_for_an_empty_arbiter(self):
         for response, reason in ((b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", "no answer from etcd"),
-                                 (b"HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n{}", "body limit exceeded"),
+                                 (b"HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n{}", "the answer is too large"),
                                  (b"SSH-2.0-server\r\n\r\n", "the answer is not HTTP")):
             self.assertIn(reason, self.port(endpoints=[self.serve_once(lambda _: response)]).read()["message"])
 
     def test_the_same_fault_gives_the_same_message(self):
         closed, silent = f"http://127.0.0.1:{free_port()}", self.listen()[1]
         port = self.port(endpoints=[closed, silent], timeout="300ms")
-        message = f"etcd fails at {closed}: Connection refused; at {silent}: Connection timed out"
+        message = f"the request to etcd failed at {closed}: Connection refused; at {silent}: Connection timed out"
         self.assertEqual(port.read(), {"error": "unavailable", "message": message})
         self.assertEqual(port.replace(MISSING, "x"), {"error": "outcome_unknown", "message": message})
 
@@ -139,4 +139,4 @@ class TlsAndPassword(PortTests, unittest.TestCase):
     def test_an_unusable_tls_file_is_refused_at_once(self):
         encrypted = Authority.encrypt(self.arbiter.settings["key-file"], "secret")
         for option in ("ca_file", "cert_file", "key_file"):
-            self.port(**{option: encrypted}).wait_line("invalid_argument.*encrypted' must be readable and have")
+            self.port(**{option: encrypted}).wait_line("invalid_argument.*encrypted' must be readable and contain")

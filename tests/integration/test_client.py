@@ -45,7 +45,7 @@ class ClientTest(ClientScenarios, RunTest):
         self.agent.stop()
         self.agent.start("--require-token", wait=False)
         without = self.follow("web", "8080", "web", MUSTER_TOKEN="")
-        without.wait_line("service_not_registered.*MUSTER_TOKEN gives the program a token", in_errors=True)
+        without.wait_line("service_not_registered.*set MUSTER_TOKEN to an authorized token", in_errors=True)
         self.follow("web", "8081", "web", MUSTER_TOKEN=token).wait_line("web has 1: 127.0.0.1:8081$")
 
     def test_actors_offer_a_port_and_wake_a_service(self):

@@ -97,7 +97,7 @@ class OneMachineTest(ShopTest):
         self.agent.start("--require-token", wait=False)
         wait_until(lambda: self.muster("nodes", "list").split().count("up"), "the agent serves")
         said = self.muster("run", "shop", "--", "./shop", "--listen", "127.0.0.1:{port}", *SEED, status=1)
-        self.assertIn("MUSTER_TOKEN gives the program a token", said)
+        self.assertIn("set MUSTER_TOKEN to an authorized token", said)
 
     def test_what_cannot_work_is_refused_with_the_reason(self):
         for program, words, reason in (("example-shop", ["--cluster.keep-majority=true"], "a known number of nodes"),
