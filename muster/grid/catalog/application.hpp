@@ -14,7 +14,7 @@
 namespace muster::catalog {
 
 struct former_version;
-/// The oldest first; see versions.hpp.
+/// An application's former versions, oldest first; see versions.hpp.
 using version_history = std::vector<std::shared_ptr<const former_version>>;
 
 /// A stored application. Its *entries* are the servers, adapters, replica groups and objects that it defines.
@@ -50,7 +50,7 @@ struct application final : counted<application> {
   /// application (ownership.hpp). `owned->problems` reports the entries left out.
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
-  std::shared_ptr<const catalog::rollout> rollout;  ///< usually null; `expanded` includes what it has switched
+  std::shared_ptr<const catalog::rollout> rollout;  ///< usually null; `expanded` includes its switched servers
   version_history history;
   std::optional<update_strategy> strategy;  ///< as it is stored; `strategy_of` gives the one in effect
 };

@@ -7,7 +7,8 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
 
-/// Hosts without an agent, which a caller writes to the catalog with their instances and the states of their checks.
+/// Applies changes to *external* hosts, which have no agent. A caller writes such a host to the catalog, with its
+/// instances and the states of their checks.
 namespace muster::catalog {
 
 struct change_context {

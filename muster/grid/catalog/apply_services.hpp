@@ -10,12 +10,12 @@
 
 namespace muster::catalog {
 
-/// The part of `apply` and `replay` for services. Only a proposal is held against the rules and limits.
+/// The part of `apply` and `replay` for services. Only a proposal is checked against the rules and limits.
 [[nodiscard]] result<void> apply_services(state& current, const change_services& change, change_origin origin,
                                           std::uint64_t serial, std::vector<row>& rows);
 
-/// The same for the registrations that an agent keeps. All ids there are the agent's own, so a registration replaces
-/// any other with its id. The checks of the host belong to a record with an empty id.
+/// Like `apply_services`, for the registrations that an agent keeps. All ids there are the agent's own, so a
+/// registration replaces any other with its id. The checks of the host belong to a record with an empty id.
 [[nodiscard]] result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
                                           std::vector<row>& rows);
 

@@ -75,7 +75,7 @@ struct sync_application {
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
   /// The application keeps its versions from now on. The master sets this when all replicas can store them.
   bool begins_history{false};
-  /// Without it, the application keeps its strategy. With it, the change is encoded as if it `begins_history`.
+  /// If not set, the application keeps its strategy. If set, the change is encoded as if `begins_history` were true.
   std::optional<update_strategy> strategy{};
 };
 
@@ -113,8 +113,8 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
                             add_application, sync_application, update_application, remove_application, set_rollout,
                             remove_rollout, change_services, put_token, remove_token, record_rollout>;
 
-/// The first version of Muster that understands such a change. It is `any_release` if all do, or if the change can
-/// succeed only after one that needed such a version.
+/// The first release that understands this change. Returns `any_release` if all releases do, or if the change can
+/// succeed only after an earlier change that already required the newer release.
 [[nodiscard]] release version_needed_for(const change& change);
 /// Takes the update strategy out of a change, for replicas before 0.7.0.
 void omit_strategy(change& change);

@@ -252,7 +252,8 @@ release version_needed_for(const change& proposed) {
   if (std::holds_alternative<put_token>(proposed)) return release_with::tokens;
   if (const auto* services = std::get_if<change_services>(&proposed)) {
     if (needs_second_format(services->edit)) return release_with::second_service_format;
-    // Health and removals go on even if an old replica turns up. It can join once the last instance is gone.
+    // Health updates and removals stay allowed if a replica of an old release appears. That replica can join once the
+    // last instance is gone.
     const auto* judged = std::get_if<judge_adapter>(&services->edit);
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
     return withdraws || std::holds_alternative<register_instance>(services->edit) ? release_with::services

@@ -19,7 +19,7 @@ namespace {
 // bytes) and its encoding version (two bytes). The size includes these six bytes.
 constexpr std::size_t type_bytes = 2;
 
-/// The bytes that `reader` has read since its rest was `start`. Empty if it has failed.
+/// The bytes that `reader` has consumed since `reader.rest()` was `start`. Empty if the reader has failed.
 [[nodiscard]] byte_view read_since(byte_view start, const ice_reader& reader) noexcept {
   return start.first(reader.failed() ? 0 : start.size() - reader.rest().size());
 }

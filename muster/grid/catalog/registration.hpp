@@ -33,10 +33,11 @@ inline constexpr auto check_kind_names =
   return check_kind_names.at(static_cast<std::size_t>(value));
 }
 
-/// From where a check was registered. That decides which addresses the master calls for it.
+/// Where a check was registered from. The origin determines which addresses the master may contact for the check.
 struct check_origin {
   std::string address{};  ///< empty if a proxy hides it; `replica NAME` for a check that this replica runs
-  std::string machine{};  ///< the host name of the replica or agent that took it, if the caller ran on that machine
+  /// The host name of the replica or agent that received the check, if the caller ran on that machine.
+  std::string machine{};
 
   friend bool operator==(const check_origin&, const check_origin&) = default;
 };
@@ -55,7 +56,7 @@ struct check_definition {
   std::string name{};
   std::string notes{};
   check_kind kind{check_kind::ttl};
-  std::int64_t interval_ms{0};      ///< or the TTL
+  std::int64_t interval_ms{0};      ///< for a TTL check, the TTL
   std::int64_t remove_after_ms{0};  ///< 0: a critical instance stays
 
   // For the checks that the master runs.
@@ -77,7 +78,7 @@ struct check_definition {
 
 struct check_result {
   health status{health::critical};
-  std::string output{};   ///< from when the status began
+  std::string output{};   ///< the output at the time when the status last changed
   bool is_initial{true};  ///< the check has neither run, nor been renewed, nor expired
 
   friend bool operator==(const check_result&, const check_result&) = default;
@@ -135,7 +136,7 @@ struct host {
   std::string id{};
   std::map<std::string, std::string> meta{};
   std::map<std::string, std::string> tagged_addresses{};
-  std::vector<service_check> checks{};  ///< they count for each of its instances
+  std::vector<service_check> checks{};  ///< these checks affect every instance on the host
   host_role role{host_role::external};
 
   friend bool operator==(const host&, const host&) = default;
@@ -149,7 +150,7 @@ struct host_listing {
 
 // --- Edits ---
 
-/// Checks with known ids keep their results.
+/// Adds or updates an instance. Checks whose ids already exist keep their results.
 struct register_instance {
   registration wanted{};
   bool replaces_checks{false};  ///< otherwise the instance's other checks stay
@@ -185,7 +186,7 @@ struct judge_adapter {
   std::string reason{};
 };
 
-/// Writes an external host, and at most one of its instances. Checks that it does not name stay.
+/// Adds or updates an external host, and at most one of its instances. Existing checks that the edit omits are kept.
 struct register_external {
   catalog::host host{};
   bool keeps_host{false};  ///< a host that exists stays as it is
@@ -211,7 +212,7 @@ struct change_services {
   service_edit edit{};
 };
 
-/// An edit for people, and for the event log.
+/// A readable summary of an edit, for command output and the event log.
 struct edit_summary {
   std::string_view action;  ///< a literal
   std::string subject;

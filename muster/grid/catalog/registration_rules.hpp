@@ -8,7 +8,7 @@
 #include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
-/// What a registration may contain (docs/reference/grid-guarantees.md).
+/// The rules and limits for registrations (docs/reference/grid-guarantees.md).
 namespace muster::catalog {
 
 inline constexpr std::size_t check_output_bytes_max = 4096;
@@ -21,9 +21,9 @@ inline constexpr std::size_t agent_instances_max = 10'000;
 /// `instance_id` is empty for the checks of an agent's host.
 [[nodiscard]] result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id);
 
-/// Of an instance or an external host, without the check for its maintenance.
+/// The most checks that an instance or an external host may have, not counting its maintenance check.
 inline constexpr std::size_t checks_max = 16;
-/// The same for an agent's host. A replica of 0.3.0 accepts only `checks_max`.
+/// The most checks that an agent's host may have. A replica of 0.3.0 accepts only `checks_max`.
 inline constexpr std::size_t machine_checks_max = 256;
 
 /// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.
@@ -35,10 +35,10 @@ inline constexpr std::size_t machine_checks_max = 256;
 /// The name of the check's kind, as it was before `without_request`.
 [[nodiscard]] std::string_view kind_name_of(const check_definition& check);
 
-/// Makes any bytes a check's output: UTF-8, within the limit.
+/// Converts arbitrary bytes into a check's output: escapes invalid UTF-8, and truncates to `check_output_bytes_max`.
 [[nodiscard]] std::string to_check_output(std::string_view text);
 
-/// What is called for a check of HTTP, TCP or gRPC. Nothing for another kind, or a malformed target.
+/// The parsed target of an HTTP, TCP or gRPC check. Nothing for another kind of check, or a malformed target.
 [[nodiscard]] std::optional<descriptor::health_check> target_of(const check_definition& check);
 
 }  // namespace muster::catalog

@@ -14,7 +14,7 @@ namespace {
 
 using descriptor::count_copies;
 
-/// The version, from `number` on, whose copies the rollback takes.
+/// The descriptor whose copies a rollback to version `number` uses. It belongs to that version or a later one.
 IceGrid::ApplicationDescriptor source_of_copies(const application& stored, std::uint64_t number) {
   auto later = stored.info->descriptor;
   for (auto version = versions_of(stored).back().number; version > number; --version) {

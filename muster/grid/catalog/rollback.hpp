@@ -7,23 +7,25 @@
 
 namespace muster::catalog {
 
-/// The strategy in effect. Releases before 0.7.0 store none; their applications have the default times, and start first
-/// if their last update did.
+/// The strategy in effect. Releases before 0.7.0 store none; their applications have the default times, and use
+/// start-first if their last update did.
 [[nodiscard]] update_strategy strategy_of(const application& stored);
-/// Whether this is the default strategy, and would be in effect after the deployment of `target` without being stored.
-/// `stored` is null for a new application.
+/// Whether `strategy` need not be stored: it is the default, and `strategy_of` would return it anyway once `target` is
+/// deployed. `stored` is null for a new application.
 [[nodiscard]] bool is_implied(const update_strategy& strategy, const application* stored,
                               const IceGrid::ApplicationDescriptor& target);
 
-/// Gives the copies in `wanted` the ids with which they replace those of `stored`. They get other ids than those only
-/// if they are to start first, have no fixed port, and need new processes. Does nothing unless both have copies.
+/// Chooses the server ids of the copies in `wanted`. They keep the ids in `stored`, unless old and new copies must run
+/// side by side: `starts_first` is set, there is no fixed port, and the update needs new processes. Does nothing unless
+/// both descriptors have copies.
 void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted);
 
-/// The descriptor that takes the application back to a version. A program of `muster run` keeps its present copies, and
-/// gets back those that an update since then has removed for want of `--copies`. If `starts_first` is not set, it
-/// follows the application's strategy.
+/// The descriptor that rolls the application back to version `number`. A program of `muster run` keeps its current
+/// copies. It also regains copies that a later update removed because `--copies` was omitted. If `starts_first` is not
+/// set, the application's strategy applies.
 ///
-/// Fails with `not_found` for an unknown version, and with `invalid_argument` if it is to start first and cannot.
+/// Fails with `not_found` for an unknown version, and with `invalid_argument` if start-first is requested but not
+/// possible.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application& stored,
                                                                              std::uint64_t number,
                                                                              std::optional<bool> starts_first);

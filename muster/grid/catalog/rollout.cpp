@@ -14,11 +14,11 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::uint8_t first_rollout_format = 1;
-/// It is written only for a rollout that has a stable time.
+/// This format is written only for a rollout that has a stable time.
 constexpr std::uint8_t rollout_format_with_stable_time = 2;
 constexpr std::uint8_t rollout_format_with_strategy = 3;
 
-/// Maps each id and object to the server or group that has it, both as a message names them.
+/// Maps each adapter id and object to the server or group that has it. Keys and values are phrases for messages.
 std::map<std::string, std::string> holders_in(const descriptor::contents& contents) {
   std::map<std::string, std::string> holders;
   const auto add = [&](const std::string& holder, const std::string& id, const auto& objects) {
@@ -90,7 +90,7 @@ descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored,
     out.servers.push_back(server);
     if (std::ranges::count(out.nodes, server.node) == 0) out.nodes.push_back(server.node);
   }
-  // A new group comes with its first member. An existing one keeps its settings until the end.
+  // A new group is added with its first switched member. An existing group keeps its settings until the rollout ends.
   std::set<std::string_view> new_groups;
   for (const auto& entry : target.adapters) {
     if (!switched.contains(entry.server)) continue;

@@ -22,11 +22,11 @@ struct rollout {
   };
 
   std::shared_ptr<const IceGrid::ApplicationDescriptor> target{};  ///< never null
-  duration delay{};                                                ///< from a member's withdrawal to its stop
-  std::vector<step> steps{};                                       ///< the added and changed servers
-  std::size_t switched{0};                                         ///< the first so many of `steps`
+  duration delay{};                           ///< the time between withdrawing a server from discovery and stopping it
+  std::vector<step> steps{};                  ///< the added and changed servers
+  std::size_t switched{0};                    ///< how many of `steps` are switched, counted from the first
   std::string failure{};                      ///< why the rollout is being undone; empty while it goes forward
-  duration stable_time{};                     ///< how long each switched server must keep passing
+  duration stable_time{};                     ///< how long each switched server must stay healthy
   std::optional<update_strategy> strategy{};  ///< if set, the application gets it together with `target`
 };
 
@@ -38,8 +38,8 @@ struct rollout {
 /// The entries that are in effect. `rolling` may be null.
 [[nodiscard]] descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored, const rollout* rolling);
 
-/// Fails with `conflict` if an adapter's id or an object passes to another server or group: for a while, both or
-/// neither would have it.
+/// Fails with `conflict` if an adapter id or an object moves to another server or group. During the rollout, both or
+/// neither of them would have it.
 [[nodiscard]] result<void> check_can_roll(const descriptor::contents& before, const descriptor::contents& after);
 
 /// Such as "2 of 3 servers have the new descriptor".

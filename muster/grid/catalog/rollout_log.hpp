@@ -12,10 +12,11 @@
 
 namespace muster::catalog {
 
-/// The numbers of these two are stored. An `undo` takes back an update that a later master has completed by itself.
+/// The numeric values of these two enums are stored. An `undo` reverts an update that a new master has completed on its
+/// own after a failover.
 enum class rollout_kind : std::uint8_t { update, rollback, restart, undo };
 enum class rollout_stage : std::uint8_t {
-  running,      ///< the master drives it, and so will its successor
+  running,      ///< the master drives the rollout, and a new master continues it
   interrupted,  ///< until an operator resumes or undoes it
   complete,
   failed,
@@ -23,8 +24,8 @@ enum class rollout_stage : std::uint8_t {
 [[nodiscard]] std::string_view to_string(rollout_kind kind);
 [[nodiscard]] std::string_view to_string(rollout_stage stage);
 
-/// What another master needs to go on with a rollout, and what operators can read after its end. The order of the
-/// members is the stored format.
+/// The stored progress of a rollout. A new master uses it to continue the rollout, and operators can read it
+/// afterwards. The order of the members is the stored format.
 struct rollout_record {
   struct step {
     std::string server{};
@@ -45,13 +46,14 @@ struct rollout_record {
   bool allows_down_nodes{false};
   bool is_undo_asked{false};
   std::vector<std::string> left_out{};  ///< servers whose nodes could not take their steps
-  // As in `rollout`. A restart has no way back, so its first failure ends it.
+  // These members are as in `rollout`. A restart cannot be rolled back, so its first failure ends it.
   duration delay{};
   duration stable_time{};
   std::vector<step> steps{};
   std::uint64_t switched{0};
   std::string failure{};
-  /// The encoded descriptor that it has replaced, if it was taken over and is complete.
+  /// The encoded descriptor from before the rollout. Set only if a new master has taken the rollout over and completed
+  /// it.
   bytes replaced{};
 
   [[nodiscard]] bool has_ended() const noexcept { return stage >= rollout_stage::complete; }
@@ -68,20 +70,21 @@ using rollout_log = named_map<logged_rollout>;
 /// Every replica applies this limit by itself, so it is part of the format.
 inline constexpr std::size_t ended_rollouts_max = 100;
 
-/// The oldest first.
+/// The log's records, oldest first.
 [[nodiscard]] std::vector<logged_rollout> in_order(const rollout_log& log);
-/// The application's last rollout that is no restart. Null if there is none.
+/// The application's last rollout that is not a restart. Null if there is none.
 [[nodiscard]] const rollout_record* last_update_of(const rollout_log& log, std::string_view application);
-/// The record of the application's `rollout`. Null if that has none, because a replica was older than 0.6.0.
+/// The record of the application's unfinished update. Null if there is none, as when a replica was older than 0.6.0.
 [[nodiscard]] const rollout_record* open_update_of(const rollout_log& log, std::string_view application);
-/// The application's unfinished update, even if that has no stored record, or else a running restart of its servers.
+/// The record of the application's unfinished update, built from its `rollout` if none is stored. Without an update,
+/// the record of an unfinished restart of its servers.
 [[nodiscard]] std::optional<rollout_record> unfinished_record(const rollout_log& log, const application& stored);
 /// The target and the strategy of `update`, with the progress of `record`.
 [[nodiscard]] std::shared_ptr<const rollout> with_progress(const rollout& update, const rollout_record& record);
 
 void put_record(rollout_log& log, std::shared_ptr<const rollout_record> record, std::uint64_t serial,
                 std::vector<row>& rows);
-/// Call it for the change that ends the rollout of `before`.
+/// Marks the open record as complete or failed. Call it for the change that ends the rollout of `before`.
 void end_record(rollout_log& log, const application& before, const application& after, std::vector<row>& rows);
 /// Call it when the application is removed, because its records may hold its secrets.
 void erase_records(rollout_log& log, std::string_view application, std::vector<row>& rows);

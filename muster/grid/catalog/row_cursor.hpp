@@ -30,7 +30,7 @@ class row_cursor {
   [[nodiscard]] std::optional<row> next_in(table source);
 
   state state_;
-  /// Those that are still to come, with their keys; the next one is the last.
+  /// The remaining records with their keys, in reverse order.
   std::vector<std::pair<std::uint64_t, const object*>> objects_;
   std::vector<std::pair<std::uint64_t, const adapter*>> adapters_;
   std::vector<std::pair<std::uint64_t, const former_version*>> versions_;

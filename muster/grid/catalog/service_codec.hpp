@@ -11,10 +11,10 @@ namespace muster::catalog {
 [[nodiscard]] row row_of(const withdrawal& record);
 [[nodiscard]] row row_of(const stored_host& record);
 [[nodiscard]] bytes encode_edit(const change_services& change);
-/// Whether the edit uses what Muster 0.2 does not know. Everything else is written in the format that 0.2 reads.
+/// Whether the edit uses a feature that Muster 0.2 lacks. All other edits are written in the format that 0.2 reads.
 [[nodiscard]] bool needs_second_format(const service_edit& edit);
 
-/// Its instances are sorted by id.
+/// The instances in the result are sorted by id.
 [[nodiscard]] host_listing listing_of(const hosted& content);
 [[nodiscard]] hosted hosted_of(host_listing listing);
 

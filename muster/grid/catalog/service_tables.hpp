@@ -39,7 +39,7 @@ struct withdrawal {
 struct service_tables {
   named_map<stored_registration> instances;
   named_map<std::string> instance_of_check;
-  named_map<withdrawal> withdrawals;  ///< each of an existing adapter
+  named_map<withdrawal> withdrawals;  ///< by adapter id; the adapter always exists
   named_map<stored_host> external_hosts;
 
   /// These return null if there is none.

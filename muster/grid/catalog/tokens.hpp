@@ -23,7 +23,7 @@ struct stored_token {
   std::uint64_t row_key{0};
 };
 
-/// By hash.
+/// The tokens, keyed by their hashes.
 using token_map = named_map<stored_token>;
 
 /// Fails with `already_exists` if another token has the name or the hash.

@@ -7,11 +7,12 @@
 
 namespace muster::catalog {
 
-/// How an application wants its servers to be replaced. It belongs to the application, and not to one of its versions.
+/// How a rollout replaces an application's servers. The strategy belongs to the application, not to one of its
+/// versions.
 struct update_strategy {
   bool starts_first{false};                 ///< new copies start before the old ones stop, unless their port is fixed
-  duration delay{std::chrono::seconds{1}};  ///< from a member's withdrawal to its stop
-  duration stable_time{};                   ///< how long each new server must keep passing
+  duration delay{std::chrono::seconds{1}};  ///< the time between withdrawing a server and stopping it
+  duration stable_time{};                   ///< how long each new server must stay healthy
 
   friend bool operator==(const update_strategy&, const update_strategy&) = default;
 };

@@ -14,9 +14,10 @@
 /// change. See docs/internals/adr/0042-a-change-keeps-the-version-that-it-replaces.md.
 namespace muster::catalog {
 
-/// With the current one. Every replica applies these limits by itself, so they are part of the format.
+/// The most versions that are kept, including the current one. Every replica applies these limits by itself, so they
+/// are part of the format.
 inline constexpr std::size_t versions_max = 10;
-/// Of an application's former descriptors together, as they are encoded.
+/// The limit for the total encoded size of an application's former descriptors.
 inline constexpr std::size_t former_descriptor_bytes_max = std::size_t{4} << 20U;
 
 /// A version that another one has replaced.
@@ -26,7 +27,8 @@ struct former_version {
   std::uint64_t number{0};
   edit_stamp deployed{};
   edit_stamp replaced{};  ///< the deployment of the next version
-  /// Empty if it is too large to keep, and for version 0, which only records who has deployed version 1.
+  /// The encoded descriptor. Empty if it is too large to keep, and for version 0, which only records who has deployed
+  /// version 1.
   bytes descriptor{};
 };
 
@@ -35,7 +37,7 @@ struct version {
   edit_stamp deployed{};
 };
 
-/// The history after `change`, which has this serial number, has replaced the descriptor of `before`.
+/// Returns the history after `change` has replaced the descriptor of `before`. `serial` is the number of that change.
 [[nodiscard]] version_history history_after(const application& before, const sync_application& change,
                                             std::uint64_t serial);
 /// Appends the rows that turn the stored history `before` into `after`.

@@ -28,10 +28,10 @@ struct options {
   bool force{false};
   /// --initdb-from-replica: before anything else, replace the database with a copy from the replica of this name.
   std::optional<std::string> initdb_from_replica;
-  /// The name that gives a replica the `role` of a master, if there is such a name. In `initdb_from_replica` it means
-  /// the current master. A replica with this name starts as a slave if one with another name has succeeded it.
+  /// The replica name that configures a master, if there is such a name. In `initdb_from_replica` it means the current
+  /// master. A replica with this name starts as a slave if a replica with another name has replaced it.
   std::string master_name{};
-  /// `role` is only for an empty database. Afterwards the replica starts in the role that it had last.
+  /// If set, `role` applies only while the database is empty. Afterwards the replica starts in its last role.
   bool keeps_role{false};
   /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
   /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
@@ -43,11 +43,11 @@ struct options {
   /// An empty replica creates a grid only after an answer from each of these endpoints. If there are any,
   /// `replica::handle_locators` replaces them with their addresses.
   std::vector<std::string> locators{};
-  /// With an arbiter: follows the advice to delete the record, such as " with `etcdctl del /muster/grid`".
+  /// Text to append when a message advises deleting the arbiter's record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};
-  /// With an arbiter: whether encoded endpoints tell of a disk that is nearly full. It may be unset.
+  /// Returns whether a replica's encoded endpoints report a nearly full disk. Optional, and used only with an arbiter.
   std::function<bool(byte_view endpoints)> is_short_of_room;
-  /// Whether encoded endpoints tell of a release that lacks the message `rejoin`. It may be unset.
+  /// Returns whether a replica's encoded endpoints report a release without the message `rejoin`. Optional.
   std::function<bool(byte_view endpoints)> cannot_rejoin{};
   version_range versions{supported_versions};
   /// Without an arbiter: while this replica is empty, it waits for a master or for `replica::handle_bootstrap`.
@@ -58,7 +58,7 @@ struct options {
   /// A slave takes over when the arbiter's record has not changed for this long. The master renews it five times as
   /// often.
   duration takeover_timeout{std::chrono::seconds{5}};
-  /// The limit for each step of a handover: until the successor has all changes, and until it serves.
+  /// The timeout for each step of a switchover: until the successor has all changes, and until it serves.
   duration handover_timeout{std::chrono::seconds{10}};
   /// A master whose disk is full hands over at most once in this time, because all disks may be full.
   duration full_disk_handover_interval{std::chrono::minutes{10}};
@@ -68,8 +68,8 @@ struct options {
   duration discovery_timeout{std::chrono::seconds{2}};
   /// After a suitable master has answered, how long the slave waits for one with a higher term.
   duration discovery_grace{std::chrono::milliseconds{200}};
-  /// A starting slave serves only when it has caught up, so that it denies nothing that its master has acknowledged.
-  /// But it waits at most this long for a master to answer, and then at most this long to catch up.
+  /// A starting slave serves only once it has caught up, so that it never answers "not found" for an acknowledged
+  /// change. These timeouts limit its wait for a master's answer, and then for the catch-up.
   duration startup_search_timeout{std::chrono::seconds{1}};
   duration startup_catch_up_timeout{std::chrono::seconds{10}};
   /// How long a slave waits for the answer to `open`, its request for a session with the master.

@@ -120,7 +120,7 @@ struct ready {
   std::optional<arbiter::request> arbiter_call;
   /// Write this file, and pass the outcome to `handle_tail_saved`. The next `tail` comes only after that.
   std::optional<save_tail> tail;
-  /// Make a backup of the whole database, and pass its folder to `handle_tail_saved`. It never comes with a `tail`.
+  /// Make a backup of the whole database, and pass its directory to `handle_tail_saved`. It never comes with a `tail`.
   bool saves_database{false};
   /// Commit this to the store, and pass the outcome to `handle_committed`. The next `persist` comes only after that.
   std::optional<commit> persist;

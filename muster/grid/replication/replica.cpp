@@ -46,12 +46,13 @@ class replica::state {
 
   /// Runs after each input, until nothing is left to do.
   void advance(instant now) {
-    pause.advance(now);  // first, or a slow arbiter would always be busy with the state's calls
+    // This runs first. Otherwise the state's own calls would keep a slow arbiter busy forever.
+    pause.advance(now);
     shared.operation.expire(now);
     machine.settle(now);
     do {
       if (machine.is_halted()) return interrupt_commands();
-      // Before the state, which may begin its next write and then would not be idle.
+      // This runs before the state advances, because the state may begin another write and would then not be idle.
       if (const auto source = rejoins.advance(machine.is_idle(), now)) {
         begin_copy(to::copying::purpose::rejoin, *source, "rejoins the grid", now);
       }
@@ -90,7 +91,7 @@ class replica::state {
     return nullptr;
   }
 
-  // The parts of messages that do not depend on the state.
+  // These overloads do the message handling that is the same in every state.
   void dispatch(peer_id from, const describe& received, instant now) {
     shared.send(from, description{.round = received.round, .from = shared.describe_self()});
     observe(received.from, now);
@@ -135,13 +136,14 @@ class replica::state {
   /// Stores the metadata that is only in memory so far, such as `history::acknowledged`.
   void flush() { shared.begin_write(write_purpose::flush, shared.journal.begin_meta(shared.journal.meta())); }
 
-  /// The other states prepare metadata of their own, and must find the store free for it.
+  /// When to flush. Only a leading, following or deposed replica flushes. The other states write their own metadata,
+  /// and need the store to be free for that.
   [[nodiscard]] instant flush_due() {
     const bool may_flush = own_leader() != nullptr || own_follower() != nullptr || machine.in<deposed>() != nullptr;
     return may_flush ? shared.journal.flush_due() : instant_never;
   }
 
-  /// Only another change would show that the disk has space again, and none may come.
+  /// When the report of a full disk expires. Only a successful change would clear it otherwise, and none may come.
   [[nodiscard]] instant storage_refusal_end() const noexcept {
     return shared.storage_refusal ? shared.storage_refusal->at + std::chrono::minutes{1} : instant_never;
   }
@@ -185,7 +187,7 @@ class replica::state {
   bool awaits_bootstrap{false};  ///< see `replica::awaits_founding`
 
  private:
-  /// A call that comes at a busy moment is repeated within seconds.
+  /// Begins a resync unless the replica is busy. The message that triggers it is repeated within seconds.
   void resync(const described_peer& source, instant now) {
     if (!shared.operation.is_free() || !machine.is_idle() || shared.phase() == phase::stepped_down) return;
     begin_copy(to::copying::purpose::resync, source, fmt::format("returns to the grid of '{}'", source.replica.name),
@@ -285,7 +287,8 @@ void replica::handle_message(peer_id from, message received, instant now) {
   auto* const master = state_->machine.in<leading>();
   const auto* const sender = claimed_sender(received);
   if (master != nullptr && sender != nullptr) master->orders().observe(from, *sender);
-  // If the slave backed off first, it would take its refuser for a newly found master, and retry without a pause.
+  // Observe the sender before the slave backs off. In the other order, the slave would mistake the master that rejected
+  // it for a newly found one, and retry without a pause.
   if (const auto* denied = std::get_if<refused>(&received)) state_->observe(denied->from, now);
   state_->machine.active().handle_message(from, received, now);
   std::visit([&](const auto& content) { state_->dispatch(from, content, now); }, received);
@@ -426,7 +429,7 @@ bool replica::accepts_changes() const noexcept {
   return current_phase() == phase::serving && !state_->machine.condition();
 }
 bool replica::can_acknowledge(instant now) const {
-  // Only another change shows that there is room again, so callers must be let through now and then.
+  // Only a successful change shows that the disk has space again, so callers must be let through now and then.
   constexpr duration refusal_memory = std::chrono::seconds{10};
   const auto& shared = state_->shared;
   return accepts_changes() && state_->shipper.active_count() >= shared.options.active_slaves_min &&

@@ -104,19 +104,20 @@ class replica {
   void handle_discovery_complete(std::uint64_t round, instant now);
   /// The search of this `round` has resolved `options::locators` to these addresses.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
-  /// How that search has ended for one peer. If the peer has answered, it is this replica, or its answer has been
-  /// passed in.
+  /// Reports how the search of this `round` has ended for one peer. `answered` means that the peer is this replica
+  /// itself, or that its answer was already passed to `handle_message`.
   void handle_contact(const contact& outcome, std::uint64_t round);
   /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
-  /// The client endpoints have opened. Other replicas may know only these, so two that start together can miss each
-  /// other until now. A master therefore asks once more before it takes changes, and at least one of the two hears the
-  /// other.
+  /// Called when the client endpoints have opened. Other replicas may know only these endpoints, so two masters that
+  /// start together can miss each other until now. Each therefore searches once more before it accepts changes, and at
+  /// least one of them finds the other.
   void handle_listening(instant now);
-  /// A node has seen a later term than this master's; no `evidence` ends that. A node's word deposes no master, so
-  /// the master only searches for its successor, and `is_outdated` meanwhile.
+  /// Reports that a node has seen a later term than this master's. Passing no `evidence` clears the report. A node's
+  /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated`
+  /// meanwhile.
   void handle_later_term(std::optional<std::string> evidence, instant now);
   void handle_tick(instant now);
   /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
@@ -139,7 +140,7 @@ class replica {
   [[nodiscard]] bool is_catching_up_after_start() const noexcept;
   /// This replica is a master and accepts changes.
   [[nodiscard]] bool accepts_changes() const noexcept;
-  /// It accepts changes, has the slaves that they need, and its store has not refused one just now.
+  /// This replica accepts changes, has enough active slaves, and its store has not recently rejected a change.
   [[nodiscard]] bool can_acknowledge(instant now) const;
   /// This replica knows that it may lack changes, so it must not tell a client that something does not exist.
   [[nodiscard]] bool is_outdated() const noexcept;
@@ -147,7 +148,8 @@ class replica {
   [[nodiscard]] const std::optional<self_description>& better_replica() const noexcept;
   /// The arbiter's record shows a live master that this replica does not reach.
   [[nodiscard]] bool is_cut_off() const noexcept;
-  /// This replica and any arbiter are empty, and it has met no replica with data. Others must be able to learn that.
+  /// This replica waits for a bootstrap: it is empty, so is the arbiter if there is one, and it has met no replica with
+  /// data. It must stay reachable, so that the other replicas can learn that it is empty.
   [[nodiscard]] bool awaits_founding() const noexcept;
   /// See `process_memory::last_contact`.
   [[nodiscard]] instant last_contact() const noexcept;

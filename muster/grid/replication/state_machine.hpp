@@ -58,7 +58,7 @@ class state_machine {
   /// Called when the batch has failed: resets the staged state to the published one.
   virtual void discard() = 0;
 
-  /// Whether the published state has anything but what a new grid makes for itself.
+  /// Whether the published state holds more than the data that a new grid creates automatically.
   [[nodiscard]] virtual bool has_user_data() const { return true; }
 
   /// The published state, to be sent to another replica.

@@ -36,7 +36,7 @@ struct status {
   std::string trouble;
   std::vector<std::string>
       unasked{};  ///< the known replicas that have not answered at this one's last promotion or start
-  std::optional<grid_record> record{};  ///< what the arbiter has last said, unless it is away
+  std::optional<grid_record> record{};  ///< the arbiter's last answer; nothing while it is unreachable
   std::vector<std::string>
       in_sync{};  ///< the replicas that `record` lists, unless they are known to be refused or behind
 };

@@ -55,7 +55,7 @@ difference difference_of(const contents& before, const contents& after) {
 
 namespace {
 
-/// The servers and IceBox services, each of which has a folder for its data.
+/// The servers and IceBox services, each of which has a data directory.
 std::set<std::string> owners_of_data(const contents& expanded) {
   std::set<std::string> out;
   for (const auto& entry : expanded.servers) {

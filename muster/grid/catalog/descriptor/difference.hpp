@@ -20,7 +20,7 @@ struct difference {
 
 [[nodiscard]] difference difference_of(const contents& before, const contents& after);
 
-/// Whose folders of data the change deletes, such as "server 'a'" and "service 'b' of 'c'".
+/// The servers and services whose data directories the change deletes, such as "server 'a'" and "service 'b' of 'c'".
 [[nodiscard]] std::vector<std::string> deleted_data(const contents& before, const contents& after);
 
 }  // namespace muster::descriptor

@@ -23,7 +23,8 @@ struct health_check {
   std::string path{};  ///< with the query; for gRPC, the name of the service, which may be empty
   duration interval{std::chrono::seconds{5}};
   duration timeout{std::chrono::seconds{2}};
-  duration grace{std::chrono::seconds{30}};  ///< for so long after its activation, a server that has never passed stays
+  /// How long after its activation a server may keep running without having passed the check.
+  duration grace{std::chrono::seconds{30}};
   std::uint32_t failures{3};
   bool restarts{false};
 

@@ -9,9 +9,9 @@
 
 namespace muster::descriptor {
 
-/// Lists, with commas, the names for which a server's node chooses further ports.
+/// The property that lists, separated by commas, the names of the extra ports that the node chooses for a server.
 inline constexpr const char* port_names_property = "Muster.Service.Ports";
-/// The name under which such a server lists its `Muster.Service.Port`.
+/// The name of `Muster.Service.Port` among a server's named ports.
 inline constexpr const char* default_port_name = "default";
 
 using port_names = std::set<std::string>;
@@ -20,9 +20,9 @@ using port_names = std::set<std::string>;
 [[nodiscard]] result<void> check_port_names(const port_names& names);
 /// The names in the text's placeholders `{port.NAME}`.
 [[nodiscard]] port_names port_names_in(std::string_view text);
-/// Replaces those placeholders. Like `with_port`, it leaves one that follows a `$`.
+/// Replaces each `{port.NAME}` with its number. Like `with_port`, it skips a placeholder that follows a `$`.
 [[nodiscard]] std::string with_named_ports(std::string text, const named_ports& ports);
-/// `PORT_ADMIN_API` for `admin-api`.
+/// The name of a port's environment variable, such as `PORT_ADMIN_API` for `admin-api`.
 [[nodiscard]] std::string port_variable(std::string_view name);
 
 }  // namespace muster::descriptor

@@ -17,10 +17,10 @@ namespace muster::descriptor {
 /// Returns a server's property, or an empty text if it is not set.
 using property_source = std::function<std::string_view(const std::string& name)>;
 
-/// Names a file on the server's machine, from which it gets variables.
+/// The property that names an environment file on the server's machine.
 inline constexpr const char* environment_file_property = "Muster.EnvironmentFile";
 
-/// What a server's properties say about how its program is run (docs/reference/programs.md).
+/// How a server's program is run, according to the server's properties (docs/reference/programs.md).
 struct program_traits {
   bool uses_ice{true};          ///< false with `Muster.Ice=0`
   bool has_chosen_port{false};  ///< `Muster.Service.Port=auto`
@@ -33,16 +33,16 @@ struct program_traits {
 /// Never fails: an invalid value counts as the default. `check_program_traits` finds such values.
 [[nodiscard]] program_traits read_program_traits(const property_source& value_of);
 [[nodiscard]] result<void> check_program_traits(const property_source& value_of);
-/// The signal that asks a server without a process object to end, such as "SIGTERM", from a value of
-/// `Muster.StopSignal`. An empty text means SIGTERM.
+/// Parses `Muster.StopSignal` into a name such as "SIGTERM", which is also the default. The node sends this signal to
+/// stop a server that has no process object.
 [[nodiscard]] result<std::string> read_stop_signal(std::string_view text);
 [[nodiscard]] bool has_environment_file(const server_entry& server);
 [[nodiscard]] bool has_named_ports(const server_entry& server);
 /// The plan must outlive the result.
 [[nodiscard]] property_source properties_of(const server_plan& plan);
 
-/// Like `read_health_check`, for a process that has got `chosen_port`. A program without Ice that wakes by its name has
-/// a check of its port by default, because callers wait until it passes.
+/// Like `read_health_check`, but fills in the ports that the node has chosen. A program without Ice that starts on
+/// demand gets a TCP check of its port by default, because callers wait until its check passes.
 [[nodiscard]] result<std::optional<health_check>> read_server_check(const property_source& value_of,
                                                                     std::uint16_t chosen_port,
                                                                     named_ports more_ports = {});

@@ -22,7 +22,8 @@ using step_kind = restore_step::kind;
 using step_action = restore_step::action;
 using restore_steps = std::vector<restore_step>;
 
-/// The ids of the copies of `muster run` alternate, so they make no difference to a restore.
+/// Gives the copies in `other` their current ids. The ids alternate between start-first updates, so a restore must
+/// ignore a difference in them.
 IceGrid::ApplicationDescriptor with_ids_of(const catalog::application& current, IceGrid::ApplicationDescriptor other) {
   catalog::choose_ids(current, /*starts_first=*/false, other);
   return other;
@@ -163,8 +164,9 @@ result<void> plan_all(const catalog::state& current, const catalog::state& saved
   return {};
 }
 
-/// A step may need a name that a later one frees, or a group that a later one adds. It is then tried again.
-result<restore_steps> in_working_order(catalog::state rehearsed, restore_steps open) {
+/// Orders the steps by a dry run. A step that fails is retried after the others, because it may need a name that a
+/// later step frees, or a group that a later step adds.
+result<restore_steps> in_dependency_order(catalog::state rehearsed, restore_steps open) {
   std::uint64_t serial = std::uint64_t{1} << 62U;  // above the keys of all rows
   const auto rehearse = [&](const restore_step& step) -> result<void> {
     auto next = rehearsed;
@@ -197,12 +199,12 @@ result<std::vector<restore_step>> plan_restore(const catalog::state& current, co
   restore_steps steps;
   const auto planned = chosen != nullptr ? plan_application(current, *chosen, steps) : plan_all(current, saved, steps);
   if (!planned) return fail(planned.error());
-  // Programs may need the objects and the nodes when they start.
+  // Applications come after objects and nodes, because their programs may need those when they start.
   std::ranges::sort(steps, {}, [](const restore_step& step) {
     return std::tuple{step.verb == step_action::remove, step.subject_kind == step_kind::application, step.subject_kind,
                       std::string_view{step.subject}};
   });
-  return in_working_order(current, std::move(steps));
+  return in_dependency_order(current, std::move(steps));
 }
 
 }  // namespace muster::transfer

@@ -10,7 +10,7 @@
 
 namespace muster::transfer {
 
-/// The changes that make one application, object or external node as it is in a backup.
+/// The changes that restore one application, object or external node from a backup.
 struct restore_step {
   enum class kind : std::uint8_t { application, object, node };
   /// An early release may have stored an application that no master accepts today. Its step is a `skip`, without
@@ -21,14 +21,14 @@ struct restore_step {
   restore_step::action verb;
   std::string subject;
   std::vector<catalog::change> changes;
-  std::vector<std::string> removed_parts{};  ///< of a subject that changes, such as "server 'web-3'"
+  std::vector<std::string> removed_parts{};  ///< the parts that a `change` removes, such as "server 'web-3'"
 
   [[nodiscard]] bool removes() const noexcept { return verb == action::remove || !removed_parts.empty(); }
 };
 
-/// The steps from `current` to `saved`, or to its one `application`. They have been tried in this order on a copy of
-/// `current`, and removals come as late as they can. Fails if no order works, or if an application has an unfinished
-/// rollout to another descriptor than the saved one.
+/// Plans the steps that turn `current` into `saved`, or that restore only `application`. The steps have been tested in
+/// this order on a copy of `current`, and removals come as late as possible. Fails if no order works, or if an
+/// application has an unfinished rollout whose target is not the saved descriptor.
 [[nodiscard]] result<std::vector<restore_step>> plan_restore(const catalog::state& current, const catalog::state& saved,
                                                              const std::optional<std::string>& application = {});
 

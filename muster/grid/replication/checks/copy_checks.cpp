@@ -23,7 +23,7 @@ bool outranks_twin(const self_description& self, const self_description& twin) n
 }
 
 bool restores_lost_master(const durable_meta& own, const history& source) noexcept {
-  // The stored `acknowledged` lags behind the answers, so only `last` is a bound.
+  // The stored `acknowledged` lags behind the replies to callers, so `source` must have every change up to `last`.
   return own.lost && own.last_role == role::master && compare(own.lost->history, source).relation == relation::same;
 }
 

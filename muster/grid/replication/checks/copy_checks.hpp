@@ -8,17 +8,19 @@
 /// went on without it. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
 namespace muster::replication {
 
-/// Whether the grid has gone on with the copy: two replicas hold a change of it, or a slave follows it while the
-/// original has nothing to lose. `compare` must have found the copy.
+/// Whether the copy has replaced the original. It has if two replicas hold one of its own changes, or if a slave
+/// follows it while the original has no slave and no later change or term. `compare` must have identified `copy` as a
+/// copy.
 [[nodiscard]] bool has_succeeded(const self_description& copy, const self_description& original) noexcept;
 
-/// Whether `other` is a copy that must give way to `self`.
+/// Whether `other` runs on a copy of the database of `self`, and that copy has not replaced the original.
 [[nodiscard]] bool is_stray_copy(const self_description& other, const self_description& self) noexcept;
 
-/// Of two masters in the same term, one runs on a clone of the other's disk. Whether `self` has more to show.
+/// *Twins* are two masters in the same term, one of which runs on a clone of the other's disk. Returns whether `self`
+/// should stay the master. It compares the replicated changes, then who has active slaves, then the last change.
 [[nodiscard]] bool outranks_twin(const self_description& self, const self_description& twin) noexcept;
 
-/// Whether a master with these metadata gets back all that it may have acknowledged by copying `source`.
+/// Whether a master whose database was corrupt recovers every change that it may have acknowledged by copying `source`.
 [[nodiscard]] bool restores_lost_master(const durable_meta& own, const history& source) noexcept;
 
 }  // namespace muster::replication

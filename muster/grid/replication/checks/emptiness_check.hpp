@@ -17,20 +17,21 @@ class emptiness_check {
   emptiness_check(const options& settings, const contact_book& contacts) noexcept
       : options_{settings}, contacts_{contacts} {}
 
-  /// Called with what each other replica says about itself.
+  /// Called whenever another replica describes itself.
   void observe(const self_description& other, instant now);
   /// The replica at this address has described itself, or is this one.
   void handle_locator_answer(const std::string& locator, instant now);
-  /// The replicas that have answered so far may have data by now.
+  /// Discards the answers so far, because those replicas may have data by now.
   void forget_answers() noexcept { answered_at_.clear(); }
 
   /// The name of a replica that has recently shown a database.
   [[nodiscard]] std::optional<std::string> replica_with_data(instant now) const;
-  /// Those that have not answered recently.
+  /// The locator addresses that have not answered recently.
   [[nodiscard]] std::vector<std::string> silent_locators(instant now) const;
 
  private:
-  /// A replica with data may be emptied too. But only a list of locators can make sure that it is not just down.
+  /// Whether the record that a replica has data may expire, since that replica may be wiped later. This needs a list of
+  /// locators: without one, a replica that is only down would be overlooked.
   [[nodiscard]] bool can_ask_again() const noexcept { return !contacts_.locators().empty(); }
   [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
 

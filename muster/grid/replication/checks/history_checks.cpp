@@ -35,7 +35,8 @@ std::string running_master_message(const self_description& master) {
 bool gives_way(const self_description& other, const self_description& self, const durable_meta& meta) {
   const auto found = compare(self.history, other.history);
   if (is_stray_copy(other, self)) {
-    // In a grid without slaves, no second replica can show that the master has moved to another machine.
+    // A serving copy with further changes counts as the master's new location if the grid has no slaves. No second
+    // replica could confirm the move there.
     const bool has_moved = meta.known_replicas.empty() && is_serving_master(other) && self.history.last == found.fork &&
                            other.history.last > found.fork;
     return !has_moved;
@@ -54,7 +55,7 @@ std::string copy_message(const self_description& original) {
       original.name);
 }
 
-/// The way that keeps the data comes first.
+/// The message for a master that has been replaced. It first names the remedy that loses no data.
 std::string successor_message(const self_description& self, const self_description& other) {
   const auto remedy =
       other.role == role::master
@@ -70,7 +71,8 @@ std::string successor_message(const self_description& self, const self_descripti
       fork_point(self.history, other.history));
 }
 
-/// It never suggests that an empty database should replace a fuller one.
+/// The message for a slave and a master with unrelated databases. It never suggests replacing data with an empty
+/// database.
 std::string other_database_message(const self_description& slave, const self_description& master) {
   const auto may_replace = [](const history& source, const history& target) {
     return !is_newly_founded(source) || source.last >= target.last;
@@ -192,7 +194,7 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   }
   const term slave_term = slave.history.terms.current();
   const term master_term = master.history.terms.current();
-  // A copy that the grid has not gone on with may return to the original, whatever the number of its term.
+  // A slave on a copy that has not replaced the original may follow the original's master, even from a higher term.
   const bool returns = is_stray_copy(slave, master);
   if (found.relation == relation::predecessor && !returns) {
     out.refused = refusal::lower_term;
@@ -215,8 +217,8 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   out.fork = found.fork;
   out.has_tail = slave.history.last > out.fork;
   // The slave may drop changes that no other replica ever had: the operator accepted their loss by promoting another
-  // replica. But it must not drop changes that were replicated. Nor any others, if no operator has chosen the master's
-  // history: a slave does not know of the last acknowledgement.
+  // replica. But it must not drop changes that were replicated. If no operator has chosen the master's history, the
+  // slave must drop no change at all, because it cannot know which of its latest changes were acknowledged.
   const bool is_unchosen = found.copy == copy_side::other || found.has_same_terms();
   const serial kept = is_unchosen ? slave.history.last : slave.history.replicated;
   if (kept > out.fork) {
@@ -244,7 +246,8 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
   for (const auto& other : others) {
     masters_first.insert(is_serving_master(other) ? masters_first.begin() : masters_first.end(), &other);
   }
-  // An old master yields to a successor that is starting, but would refuse to start because of that one's slave.
+  // Check a starting successor before its slaves. An old master becomes a slave if the conflict is with the successor,
+  // but refuses to start if it is with one of the successor's slaves.
   std::stable_partition(masters_first.begin(), masters_first.end(), [&](const self_description* other) {
     return is_serving_master(*other) ||
            (is_starting_master(*other) && compare(self.history, other->history).is_successor());
@@ -296,7 +299,7 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   if (other.incarnation == self.incarnation) return std::nullopt;
   const auto found = compare(self.history, other.history);
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
-  // A master before 0.4.0, which sends no digest, steps down itself.
+  // A master before 0.4.0 sends no digest. Such a master steps down when it meets a copy, so the copy must not.
   if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
   if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;

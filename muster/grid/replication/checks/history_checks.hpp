@@ -24,7 +24,7 @@ namespace muster::replication {
   return replica.role == role::master && (replica.phase == phase::asking || replica.phase == phase::storing_role);
 }
 
-/// Whether a database has had no change but its first token, so that its replica may have lost its disk just now.
+/// Whether a database has had no change except its first token. Its replica may then just have lost its disk.
 [[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
 
 /// Whether a slave may follow a master, and from which change on.
@@ -71,9 +71,9 @@ struct start_verdict {
   /// Set if --force begins a new term. The master stores it in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
 
-  /// The first sentence of `refused`. The advice after it is for a process that ends.
+  /// The first sentence of `refused`. The advice in the rest applies only to a process that exits.
   [[nodiscard]] std::string cause() const { return refused->substr(0, refused->find(". ")); }
-  /// Likewise, with the remedy for a promotion.
+  /// The first sentence of `refused`, followed by the remedy for a failed promotion.
   [[nodiscard]] std::string cause_for_promotion(bool is_forced) const {
     const bool is_only_ahead = !is_forced && conflicting_replica->role == role::slave;
     return cause() + (is_only_ahead ? "; promote that replica, or give its changes up with --force" : "");
@@ -110,12 +110,14 @@ struct start_verdict {
 [[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
                                                              const self_description& other);
 
-/// Whether the master `self`, which must step down for `other`, goes on as a slave. One that is `configured` as the
-/// master does so only for a successor that serves. It may yet get its role back, or turn out to have that one's name.
+/// Whether the master `self`, which must step down for `other`, continues as a slave. A replica that is `configured` as
+/// the master does so only if its successor is serving. Until then it may get its role back, or the successor may turn
+/// out to have the same name.
 [[nodiscard]] bool may_become_slave(const self_description& self, const self_description& other, role configured);
 
-/// Whether the operator has gone back to the configuration from before a promotion, and that loses nothing: `self` is
-/// configured as the master, and all replicas that it knows are slaves without a master, with no change that it lacks.
+/// Whether a former master may resume its role without losing data, because the operator has restored the configuration
+/// from before a promotion. `self` must be configured as the master. Every replica that it knows must be a slave that
+/// has no master, and no change that `self` lacks.
 [[nodiscard]] bool is_role_vacant(const self_description& self, const durable_meta& meta,
                                   const std::vector<self_description>& others, const options& options);
 

@@ -8,7 +8,7 @@
 namespace muster::replication {
 namespace {
 
-/// Two unchanged grids may list each other, and only one of them must give way.
+/// Breaks the tie between two new grids that list each other, so that at most one of them joins the other.
 bool is_more_established(const history& own, const history& other) {
   const auto rank = [](const history& of) { return std::tuple{of.last, of.terms.current().number, of.replicated}; };
   return rank(own) > rank(other);
@@ -23,7 +23,7 @@ answer_verdict judge_answer(const self_description& asker, const self_descriptio
   if (!asker.history.has_database() || !is_other_grid) return answer_verdict::counts;
   // An operator who asks for a copy may well have replaced the database at a known address.
   if (way.is_configured && asker.phase == phase::copying) return answer_verdict::counts;
-  // A replica that has lost its disk must be called until it is back.
+  // Keep the address of a replica that has lost its disk: searches must keep reaching it until it has rejoined.
   if (keeps_role && is_newly_founded(sender.history)) {
     if (std::ranges::count(way.recorded, sender.name, &replica_info::name) != 0) return answer_verdict::ignored;
     const bool is_listed = way.is_listed && sender.name != asker.name;

@@ -8,27 +8,27 @@
 
 namespace muster::replication {
 
-/// How a search for replicas has come to an address.
+/// How a search for replicas found an address.
 struct trail {
-  bool is_configured{false};             ///< it began at a configured locator
-  std::vector<replica_info> recorded{};  ///< the known replicas that had this very address
-  bool is_listed{false};                 ///< the configuration has this very address
+  bool is_configured{false};             ///< the search began at a configured locator
+  std::vector<replica_info> recorded{};  ///< the known replicas that had exactly this address
+  bool is_listed{false};                 ///< the configuration lists exactly this address
 };
 
 enum class answer_verdict : std::uint8_t {
   counts,
   ignored,   ///< the replica has another database or none, but may soon have this one's
-  stranger,  ///< it belongs to another grid, so forget its address unless that is configured
+  stranger,  ///< the replica belongs to another grid; forget its address unless the address is configured
   invited,   ///< like `ignored`, but the asker must send it an `invitation`
 };
 
-/// Whether the core may see what `sender` has answered to the search of `asker`. An address proves nothing about which
-/// grid answers there, so another grid counts only where the operator has pointed at it. For `keeps_role`, see
-/// `options`.
+/// Decides whether the core may see the answer of `sender` to a search by `asker`. Another grid may have reused an
+/// address, so an answer from another grid counts only if the operator has configured that address. For `keeps_role`,
+/// see `options`.
 [[nodiscard]] answer_verdict judge_answer(const self_description& asker, const self_description& sender,
                                           const trail& way, bool keeps_role);
 
-/// Asks an empty replica to give way to the grid of the `question`, as if that remembered it; see resync.hpp.
+/// Asks the empty replica `name` to join the asker's grid, by listing it as a known replica; see resync.hpp.
 [[nodiscard]] inline describe invitation(const describe& question, const std::string& name) {
   return {.round = 0, .from = question.from, .remembered = {name}};
 }

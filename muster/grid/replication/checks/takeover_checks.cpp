@@ -20,7 +20,8 @@ claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   return {std::move(next), std::move(reason), slave.record->holder};
 }
 
-/// A slave with further changes would have to drop them and fetch a snapshot, so it goes first.
+/// Whether another listed slave has more changes. That slave should take over, or it would have to drop them and fetch
+/// a snapshot.
 bool is_behind_a_listed_slave(const candidacy& slave) {
   return std::ranges::any_of(*slave.others, [&](const self_description& other) {
     return slave.record->vouches_for(other) && other.history.last > slave.self.history.last;
@@ -29,7 +30,7 @@ bool is_behind_a_listed_slave(const candidacy& slave) {
 
 bool would_stop_working_grid(const candidacy& slave) {
   const bool is_master_gone =
-      slave.is_expired || slave.has_seen_master_end || slave.record->holder == listing_of(slave.self);
+      slave.is_expired || slave.has_seen_master_exit || slave.record->holder == listing_of(slave.self);
   return !is_master_gone && (slave.others ? slave.others->size() : 0) < slave.active_slaves_min;
 }
 
@@ -62,15 +63,15 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
                 record.holder.name);
   }
   if (slave.is_expired) return because("has stopped renewing the arbiter's record");
-  // A master with enough slaves would have unlisted this one by now.
+  // A master with enough other slaves would have removed this slave from the record by now.
   if (slave.has_stranded_quorum && has_followed_holder) return because("is cut off from the slaves that it needs");
-  if (slave.has_seen_master_end && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
+  if (slave.has_seen_master_exit && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
     return because("has closed its connection and does not answer");
   }
   return std::nullopt;
 }
 
-/// A record that vouches for this replica alone. The checks are those of a master's start.
+/// Builds a claim whose record lists only this replica, after the same checks as for the start of a master.
 claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   const history& own = slave.self.history;
   options start;
@@ -92,16 +93,17 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   return claim{next, "an operator has promoted it, although the arbiter does not list it"};
 }
 
-/// It last ran as a master without an arbiter, and no slave has taken over since.
+/// Whether this replica last ran as a master without an arbiter, and no slave has taken over since.
 bool may_adopt(const candidacy& slave) {
   if (!slave.meta.disk.is_none() || slave.meta.last_role != role::master) return false;
   const term own = slave.self.history.terms.current();
   return !slave.record || slave.record->term == own || slave.record->term.number < own.number;
 }
 
-/// Both the arbiter and this replica are empty. Others may have the data, and just be slower to start.
+/// Decides whether to bootstrap a grid when both the arbiter and this replica are empty. Other replicas may have data,
+/// and only be slower to start.
 claim_verdict check_founding(const candidacy& slave, prng& random) {
-  if (!slave.may_found) return std::nullopt;
+  if (!slave.may_bootstrap) return std::nullopt;
   if (!slave.awaited_locators.empty()) {
     return fail(
         errc::unavailable,
@@ -129,7 +131,7 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
   if (!usable) return fail(usable.error());
   const auto has_data = [](const self_description& replica) { return replica.history.has_database(); };
   const bool are_all_empty = !has_data(slave.self) && std::ranges::none_of(*slave.others, has_data);
-  if (are_all_empty && slave.may_found && !slave.is_expired) {
+  if (are_all_empty && slave.may_bootstrap && !slave.is_expired) {
     return fail(errc::conflict,
                 "the arbiter's record names master '{}', which this empty replica does not reach; if that master "
                 "belongs to another grid, give this grid its own Muster.Registry.Arbiter.Key; otherwise check the "
@@ -153,7 +155,8 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
               fmt::join(record->names(), "' or '"));
 }
 
-/// The rules keep the record true, but an operator can go around them, or restore a whole disk or the arbiter.
+/// Checks the record against the histories of the other replicas. The protocol keeps the record correct, but an
+/// operator can bypass it, or restore a disk or the arbiter from a backup.
 result<void> check_against_others(const candidacy& slave) {
   if (auto usable = check_record(slave.record, slave.furthest); !usable) return usable;
   const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&
@@ -183,7 +186,8 @@ result<void> check_record(const std::optional<grid_record>& record, const histor
 }
 
 result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
-  if (slave.meta.lost) return std::nullopt;  // it would pass for a new replica, which may found a grid
+  // A replica whose database was corrupt looks empty, but must not bootstrap a grid.
+  if (slave.meta.lost) return std::nullopt;
   const auto usable =
       check_record(slave.record, slave.self.history).and_then([&] { return check_against_others(slave); });
   if (!usable && usable.error().code == errc::incompatible) return fail(usable.error());

@@ -14,29 +14,29 @@
 /// Pure functions that decide whether a slave may *claim* the arbiter's record, and so become the master.
 namespace muster::replication {
 
-/// Who wants this replica to be the master.
+/// Why this replica is asked to become the master. `none` means automatic failover.
 enum class election_reason : std::uint8_t { none, switchover, promotion, forced };
 
-/// What a slave knows when it has just read the record.
+/// The input of `check_claim`: a slave's knowledge just after it has read the record.
 struct candidacy {
   self_description self;
   const durable_meta& meta;
   const std::optional<grid_record>& record;
-  /// The replicas that have answered its last search, if that has found no master.
+  /// The replicas that answered the slave's last search. Not set if that search found a master.
   const std::optional<std::vector<self_description>>& others;
   /// The most advanced history of this database that a replica had shown before the read began.
   const history& furthest;
   election_reason reason{};
-  bool is_expired{false};           ///< the master has stopped renewing the record
-  bool has_seen_master_end{false};  ///< see `follower::has_seen_master_end`
-  bool may_found{false};            ///< it has looked long enough for replicas with data, and has met none
-  /// It has had no master for `takeover_timeout`, and reaches `active_slaves_min` (above 0) slaves that have none
-  /// either.
+  bool is_expired{false};            ///< the master has stopped renewing the record
+  bool has_seen_master_exit{false};  ///< see `follower::has_seen_master_exit`
+  bool may_bootstrap{false};         ///< the slave has searched long enough for replicas with data, and has found none
+  /// The slave has had no master for `takeover_timeout`, and reaches at least `active_slaves_min` other slaves without
+  /// a master. Always false if that minimum is 0.
   bool has_stranded_quorum{false};
   std::span<const std::string> awaited_locators{};  ///< those of `contact_book::locators` that have not answered yet
   std::string_view record_removal{};                ///< see `options::record_removal`
   const contact_book* contacts{nullptr};
-  bool was_paused{false};  ///< by the last usable record that it has read
+  bool was_paused{false};  ///< failover was paused in the last usable record
   std::size_t active_slaves_min{0};
 };
 
@@ -49,7 +49,7 @@ struct claim {
 /// The record to write, or nothing if the slave should wait. An error says what an operator must do.
 [[nodiscard]] result<std::optional<claim>> check_claim(const candidacy& slave, prng& random);
 
-/// Why a replica with this history cannot rely on the record: it is missing, outdated, or another grid's.
+/// Fails if a replica with this history cannot rely on the record, because it is missing, outdated or another grid's.
 [[nodiscard]] result<void> check_record(const std::optional<grid_record>& record, const history& own);
 
 }  // namespace muster::replication

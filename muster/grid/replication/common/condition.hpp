@@ -9,7 +9,7 @@
 
 namespace muster::replication {
 
-/// What an operator must know about a replica. Decisions test these types, and never their text.
+/// The conditions that a replica reports to operators. Code decides by these types, never by their text.
 namespace conditions {
 
 /// The replica has set its corrupt database aside.
@@ -19,7 +19,7 @@ struct database_lost {
 struct cannot_follow {
   std::string reason;
 };
-/// A master on a copy of this database has called from an address that this slave's searches do not cover.
+/// A master on a copy of this database has contacted this slave from an address that the slave's searches do not cover.
 struct unlisted_copy {
   std::string master;
   std::string location;
@@ -40,7 +40,7 @@ struct storage_refusal {
   instant at;
 };
 struct arbiter_fault {
-  bool is_unreachable{false};  ///< otherwise its record keeps this replica from claiming or renewing it
+  bool is_unreachable{false};  ///< if false, the arbiter answers, but this replica may not claim or renew its record
   std::string cause;
 
   friend bool operator==(const arbiter_fault&, const arbiter_fault&) = default;

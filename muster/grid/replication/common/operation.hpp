@@ -11,7 +11,7 @@
 
 namespace muster::replication {
 
-/// A replica that has described itself, and the connection to it.
+/// A replica's description of itself, and the connection on which it arrived.
 struct described_peer {
   peer_id from;
   self_description replica;
@@ -61,13 +61,13 @@ class operation_slot {
   void set_deadline(instant deadline, error timeout = {});
   void expire(instant now);
 
-  /// Null unless an operation of this kind is running. The pointer is valid until that ends.
+  /// Null unless an operation of this kind is running. The pointer is valid until the operation ends.
   template <typename Kind>
   [[nodiscard]] Kind* get() {
     return running_ ? std::get_if<Kind>(&running_->progress) : nullptr;
   }
   [[nodiscard]] bool is_free() const noexcept { return !running_; }
-  /// Fails with `conflict`, and names the running operation.
+  /// If an operation is running, fails with `conflict` and names it.
   [[nodiscard]] result<void> check_free() const;
   [[nodiscard]] instant next_deadline() const noexcept { return running_ ? running_->deadline : instant_never; }
 

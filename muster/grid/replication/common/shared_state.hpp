@@ -28,7 +28,7 @@ namespace muster::replication {
 /// The store takes one commit at a time. A `flush` stores only metadata, and no state waits for its outcome.
 enum class write_purpose : std::uint8_t { none, flush, role, data };
 
-/// What the parts of a replica may know about its current state.
+/// A read-only view of a replica's current state, for the parts that all states share.
 class state_view {
  public:
   state_view() = default;
@@ -41,21 +41,22 @@ class state_view {
   [[nodiscard]] virtual std::optional<replication::condition> condition() const { return std::nullopt; }
 };
 
-/// The few facts that one state leaves to later states. Everything else ends with the state that owns it.
+/// The data that survives a change of state. All other data is destroyed with the state that owns it.
 struct process_memory {
-  // These two keep rising, so that a late answer is never taken for a current one.
+  // These two counters never reset, so that a late answer is never mistaken for a current one.
   std::uint64_t last_discovery_round{0};
   std::uint64_t last_open_attempt{0};
-  std::optional<std::string> last_master;  ///< the last one that this process has followed
+  std::optional<std::string> last_master;  ///< the last master that this process has followed
   instant last_contact{instant::min()};    ///< when a master last counted this replica as active
   instant ignores_full_disk_until{instant::min()};
-  /// The empty database that a resync has replaced. Another emptied replica may still have it, and call this one.
+  /// The id of the empty database that a resync has replaced. Another wiped replica may still have that database, and
+  /// must not make this replica return to it.
   uuid abandoned_database;
-  bool has_started_restored{false};  ///< this process has made a restored or copied database a master's
+  bool has_started_restored{false};  ///< this process has become master on a restored or copied database
   std::vector<std::string> unasked;  ///< see `status::unasked`
 };
 
-/// What all states of one replica work with: the options, the journal, the running operation, and the `effects`
+/// The data that all states of one replica share: the options, the journal, the running operation, and the `effects`
 /// (messages, commits, etc.) that the caller of `replica::poll_ready` must carry out.
 struct shared_state {
   shared_state(replication::options settings, durable_meta meta, change_log log, state_machine& replicated_machine,
@@ -72,7 +73,7 @@ struct shared_state {
   shared_state(const shared_state&) = delete;
   shared_state& operator=(const shared_state&) = delete;
 
-  const replication::options options;  ///< its `role` and `endpoints` are only those of the start
+  const replication::options options;  ///< its `role` and `endpoints` are the initial values
   state_machine& machine;
   prng& random;
   const uuid incarnation;  ///< a random id of this process
@@ -83,24 +84,26 @@ struct shared_state {
 
   // This replica's address and storage:
   bytes endpoints{options.endpoints};
-  uuid disk;  ///< with an arbiter; becomes `durable_meta::disk` before this replica acknowledges anything
+  /// This disk's id, if there is an arbiter. It is stored in `durable_meta::disk` before this replica acknowledges
+  /// anything.
+  uuid disk;
   std::optional<std::uint64_t> digest;  ///< of the rows at `history().last`; see `store::digest`
   std::optional<conditions::storage_refusal> storage_refusal;
-  bool is_saving_file{false};  ///< a tail or a backup
+  bool is_saving_file{false};  ///< a diverged tail or a backup is being written
 
-  // What it has heard about the other replicas:
+  // This replica's knowledge of the other replicas:
   replication::replica_set replica_set;
   contact_book contacts{options.locators};
   emptiness_check emptiness{options, contacts};
   std::optional<conditions::higher_term_seen> higher_term;
 
-  /// Call it once, before any other function.
+  /// Sets the source of `role` and `phase`. Call it once, before any other function.
   void show_state_of(const state_view& state) noexcept { state_ = &state; }
   [[nodiscard]] replication::role role() const { return state_->role(); }
   [[nodiscard]] replication::phase phase() const { return state_->phase(); }
   [[nodiscard]] std::optional<condition> state_condition() const { return state_->condition(); }
   [[nodiscard]] std::string text_of(const condition& value) const { return to_text(value, options.name); }
-  /// The role at a start for which the database has no `appointment`.
+  /// The role in which this replica starts if its database has no `appointment`.
   [[nodiscard]] replication::role configured_role() const noexcept {
     return options.keeps_role ? role::slave : options.role;
   }
@@ -123,7 +126,7 @@ struct shared_state {
                          .last_change = journal.log().checksum_of(history().last)}};
   }
 
-  /// What the database must hold so that the next start is in this role.
+  /// The appointment to store so that the next start is in the role `wanted`. Nothing if the configuration is enough.
   [[nodiscard]] std::optional<appointment> appointment_as(replication::role wanted) const {
     const bool is_needed = options.keeps_role || wanted != configured_role();
     return is_needed ? std::optional{appointment{options.name, wanted}} : std::nullopt;

@@ -13,7 +13,8 @@ election::election(shared_state& shared, record_watch& arbiter, follower& own_fo
       backoff_end_{backoff_end},
       // A replica with data that starts at the same time can be found only when it serves.
       bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {
-  // For `detect_disk_rollback`. The wait is short, because the master may need this slave while the arbiter is down.
+  // Delay the first session until the record is read, so that `detect_disk_rollback` can run. The delay is short,
+  // because the master may need this slave while the arbiter is down.
   if (arbiter_.last_call() == 0) follower_.hold_search_until(now + shared_.options.discovery_timeout);
 }
 
@@ -55,12 +56,12 @@ std::optional<won_claim> election::handle_answer(record_watch::news news, instan
   return std::nullopt;
 }
 
-// A disk that has returned from a snapshot gives up its id before it follows a master (rule 6). If it kept the id:
+// A replica on a restored disk snapshot takes a new disk id before it follows a master (rule 6). Otherwise:
 // 1. It would catch up to the record's serial, but not yet to the changes that were acknowledged after that renewal.
 // 2. The master would die, and the record would vouch for this replica, which would take over without those changes.
 void election::detect_disk_rollback() {
   const auto& record = arbiter_.record();
-  // It need not be listed now, because a renewal that lists it may still be in flight.
+  // The check applies even if the record does not list this replica, because a renewal that does may be in flight.
   if (follower_.has_asked_for_session() || !check_record(record, shared_.history())) return;
   if (shared_.history().last < record->acknowledged) shared_.disk = uuid::random(shared_.random);
 }
@@ -94,8 +95,8 @@ void election::consider_claim(instant now) {
                               .furthest = furthest_before_call_,
                               .reason = is_automatic ? election_reason::none : promotion->reason,
                               .is_expired = is_probe_unanswered || arbiter_.is_unchanged_for(timeout),
-                              .has_seen_master_end = follower_.has_seen_master_end(),
-                              .may_found = has_searched_enough && !shared_.emptiness.replica_with_data(now),
+                              .has_seen_master_exit = follower_.has_seen_master_exit(),
+                              .may_bootstrap = has_searched_enough && !shared_.emptiness.replica_with_data(now),
                               .has_stranded_quorum = has_stranded_quorum(now),
                               .awaited_locators = awaited,
                               .record_removal = shared_.options.record_removal,

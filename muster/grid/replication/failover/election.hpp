@@ -17,13 +17,14 @@ struct won_claim {
 };
 
 /// A slave's part in leader election (docs/internals/protocols/takeover.md). It reads the arbiter's record, and claims
-/// it if the master is gone or a promotion is running. It fails that promotion if it cannot.
+/// it if the master is gone or a promotion is running. If the claim is not possible, the promotion fails.
 class election {
  public:
   /// Until `backoff_end`, the slave leaves automatic claims to the others.
   election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end, instant now);
 
-  /// The answer to a call that has already begun cannot fail the promotion, because it may be outdated.
+  /// Starts a promotion. Only later calls to the arbiter can fail it, because the answer to a call in flight may be
+  /// outdated.
   void begin_promotion();
   void advance(instant now);
   /// If it returns a claim, the follower has stopped, and the replica must begin that term.
@@ -46,13 +47,14 @@ class election {
   const instant bootstrap_not_before_;
   record_watch::call_number own_call_{0};
   record_watch::call_number call_before_promotion_{0};
-  std::optional<claim> claim_;        ///< it is being written
-  std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
+  std::optional<claim> claim_;        ///< the claim that is being written to the arbiter
+  std::optional<grid_record> probe_;  ///< the last test write to the arbiter; see `consider_claim`
   partition_detector partition_{shared_.options};
   bool is_partitioned_{false};
   instant last_followed_at_{};
 
-  // What this replica knew when the last read began. What it has learnt since may rightly be newer than the answer.
+  // This replica's knowledge when the last read began. The record is checked against these values, because later ones
+  // may legitimately be newer than the arbiter's answer.
   std::optional<instant> search_end_before_call_;
   history furthest_before_call_;
   term term_before_call_;

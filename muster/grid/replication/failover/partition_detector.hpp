@@ -8,8 +8,9 @@
 
 namespace muster::replication {
 
-/// Tells a slave from its reads of the record whether a master lives that it does not hear. A master that has just
-/// died does not count, nor one that has just taken over and is about to be found.
+/// Detects that a slave is partitioned from its master: the master keeps renewing the arbiter's record, but the slave
+/// does not hear from it. A master that has just died does not count. Nor does a new master that the slave has had no
+/// time to find.
 class partition_detector {
  public:
   explicit partition_detector(const options& settings) noexcept : options_{settings} {}

@@ -37,7 +37,8 @@ class record_renewal {
   leader& leader_;
   in_sync_set& in_sync_;
   record_watch::call_number own_call_{0};
-  /// The last call that has shown that the record is this master's. After any other call, the master reads first.
+  /// The last call that confirmed that this master holds the record. After any other call, the master must read the
+  /// record before it writes.
   record_watch::call_number confirming_call_;
   record_watch::call_number call_before_request_{0};
   std::optional<instant> term_check_began_at_;  ///< while the record is missing or outdated

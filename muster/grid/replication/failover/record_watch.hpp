@@ -22,9 +22,9 @@ class record_watch {
   /// Reads the record, or replaces it if the arbiter still has `record()`.
   call_number call(std::optional<grid_record> replacement, instant now);
   news handle_answer(const result<arbiter::record>& answer, instant now);
-  /// The next regular call is due at once.
+  /// Makes the next regular call due at once.
   void call_soon() noexcept { call_due_ = {}; }
-  /// Why the record cannot be claimed or renewed. A successful write clears it.
+  /// Records why the record cannot be claimed or renewed. A successful write clears the obstacle.
   void set_obstacle(std::optional<error> obstacle) { obstacle_ = std::move(obstacle); }
   /// Updates and logs `fault`. Call it when the caller has handled the answer.
   void update_fault(instant now);
@@ -39,18 +39,18 @@ class record_watch {
   /// When the last call began.
   [[nodiscard]] instant called_at() const noexcept { return called_at_; }
   [[nodiscard]] instant call_due() const noexcept { return is_calling_ ? instant_never : call_due_; }
-  /// Nothing if the arbiter has none, or has never answered.
+  /// The last known record. Nothing if the arbiter has no record, or has never answered.
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return record_; }
   [[nodiscard]] bool is_record_missing() const noexcept { return !record_ && confirmed_at_ != instant::min(); }
-  /// Whether failover is paused, by the last record that was usable.
+  /// Whether failover is paused, according to the last usable record.
   [[nodiscard]] bool is_paused() const noexcept { return is_paused_; }
-  /// No replica has written the record for this long, although the arbiter has answered all that time.
+  /// Whether no replica has written the record for `time`, while the arbiter was answering throughout.
   [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
   /// Whether the record was certainly written after `time`. A pause or a resume does not count, because any replica may
   /// write those.
   [[nodiscard]] bool has_changed_since(instant time) const noexcept { return changed_after_ >= time; }
   [[nodiscard]] const std::optional<conditions::arbiter_fault>& fault() const noexcept { return fault_; }
-  /// The calls have failed for longer than an election in the arbiter takes.
+  /// Whether calls have been failing for longer than the arbiter's own leader election takes.
   [[nodiscard]] bool is_unreachable() const noexcept { return fault_ && fault_->is_unreachable; }
 
   // The errors for an operator whose command needs the arbiter.
@@ -79,7 +79,8 @@ class record_watch {
   std::optional<instant> unchanged_since_;
 
   std::optional<instant> failing_since_;
-  bool has_failed_to_write_{false};  ///< then a good read proves nothing: the arbiter may be full, or deny the right
+  /// If set, a successful read does not end the outage, because the arbiter may be full or may deny writes.
+  bool has_failed_to_write_{false};
   std::string failure_;
   std::optional<error> obstacle_;
   std::optional<conditions::arbiter_fault> fault_;

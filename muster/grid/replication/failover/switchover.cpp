@@ -9,7 +9,7 @@ namespace muster::replication {
 void switchover_runner::advance(instant now) {
   if (shared_.operation.is_free()) leave_full_disk(now);
   if (is_in(stage::requested) && renewal_ != nullptr) {
-    // The successor will need the arbiter, so the master does not resign while that is unreachable.
+    // The successor will need the arbiter, so the master does not resign while the arbiter is unreachable.
     running()->reached = stage::confirming;
     renewal_->request_confirmation(now);
   }
@@ -32,7 +32,8 @@ std::optional<std::string> switchover_runner::slave_with_room() const {
   const auto& record = arbiter_.record();
   if (!record || record->is_paused) return std::nullopt;
   const auto& options = shared_.options;
-  // The names count in a circle from this master's, so that the role reaches each replica if several are full.
+  // Prefer slaves with free space. Among them, go round-robin by name, starting after this master, so that every
+  // replica gets its turn if several disks are full.
   std::optional<std::tuple<bool, bool, std::string>> best;
   for (const auto& replica : shared_.replica_set.replicas) {
     if (std::ranges::count(record->slaves, replica.name, &listed_replica::name) == 0) continue;
@@ -75,7 +76,8 @@ void switchover_runner::resign_if_drained() {
 }
 
 bool switchover_runner::handle_resignation_stored(const result<void>& outcome, instant now) {
-  // With an arbiter each replica starts as a slave, so a full disk need not store the resignation.
+  // With an arbiter every replica starts as a slave, so the switchover may continue if the disk is too full to store
+  // the resignation.
   if (!outcome && (renewal_ == nullptr || outcome.error().code != errc::storage_full)) {
     shared_.operation.finish(outcome);
   }

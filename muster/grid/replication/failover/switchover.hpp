@@ -7,8 +7,8 @@
 
 namespace muster::replication {
 
-/// The master's steps of an `operations::switchover` (docs/internals/protocols/replication.md). It also begins one if
-/// the master's disk is full.
+/// Runs the master's steps of an `operations::switchover` (docs/internals/protocols/replication.md). It also begins a
+/// switchover if the master's disk is full.
 ///
 ///     requested -> [confirming] -> draining -> resigning -> awaiting_successor
 class switchover_runner {

@@ -32,7 +32,7 @@ class change_log {
   /// Whether the log holds all changes after `after`.
   [[nodiscard]] bool reaches_back_to(serial after) const noexcept { return next(after) >= first(); }
 
-  /// Nothing unless the log holds that change.
+  /// The checksum of a change. Nothing if the log does not hold that change.
   [[nodiscard]] std::optional<std::uint64_t> checksum_of(serial number) const noexcept;
 
   /// Appends the changes after `after` to `out`: at most `count_max` changes and `bytes_max` bytes. The first change

@@ -8,7 +8,7 @@
 namespace muster::replication {
 namespace {
 
-// The spaces below these are the tables of rows.
+// Key spaces 0 to 255 are the tables of rows.
 constexpr std::uint64_t space_of_changes = 256;
 constexpr std::uint64_t space_of_names = 257;
 

@@ -28,7 +28,8 @@ std::uint64_t checksum(byte_view content) {
 }  // namespace
 
 bool may_be_acknowledged(const diverged_tail& tail) noexcept {
-  // The stored `acknowledged` lags behind the answers. Only a takeover proves that none is missing.
+  // The stored `acknowledged` lags behind the replies to callers. Only automatic failover guarantees that the new
+  // master has every acknowledged change.
   return !tail.entries.empty() && (tail.master_term.origin() != term_origin::takeover ||
                                    tail.entries.front().number <= tail.old_history.acknowledged);
 }

@@ -109,7 +109,7 @@ durable_meta after_loss(const durable_meta& verified) {
 
 role role_at_start(const options& configured, const durable_meta& meta) {
   if (configured.has_arbiter || (meta.lost && !configured.initdb_from_replica)) return role::slave;
-  // --force and --readonly are for masters, so they say what the operator wants.
+  // --force and --readonly show that the operator wants the configured role, so they override an appointment.
   if (configured.force || configured.read_only) return configured.role;
   if (!meta.appointed || meta.appointed->name != configured.name) {
     return configured.keeps_role ? meta.last_role.value_or(configured.role) : configured.role;

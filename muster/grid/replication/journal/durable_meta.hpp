@@ -21,7 +21,8 @@ struct abandoned_history {
   friend bool operator==(const abandoned_history&, const abandoned_history&) = default;
 };
 
-/// A role that a replica has taken while it ran, and that is not the configured one. It lasts as long as the name does.
+/// A role that a replica has taken at run time, and that overrides the configured one. It applies until the replica is
+/// renamed.
 struct appointment {
   std::string name;
   replication::role role{};
@@ -29,9 +30,9 @@ struct appointment {
   friend bool operator==(const appointment&, const appointment&) = default;
 };
 
-/// What a replica knows of the database that it has set aside as damaged.
+/// The metadata that remains of a database that the replica has set aside as corrupt.
 struct lost_database {
-  replication::history history;  ///< empty if that was damaged too
+  replication::history history;  ///< empty if the metadata was corrupt too
 
   friend bool operator==(const lost_database&, const lost_database&) = default;
 };
@@ -56,7 +57,8 @@ struct durable_meta {
   /// The id under which an arbiter's record lists this copy. It is reset whenever the record can no longer vouch for
   /// the data: after a restore, and under a master without the arbiter.
   uuid disk{};
-  /// Set until the replica has a copy again. Meanwhile `history` is empty, and the replica must not act as a new one.
+  /// Set from the loss of a corrupt database until the replica has copied another one. Meanwhile `history` is empty,
+  /// but the replica must not act as a new replica.
   std::optional<lost_database> lost{};
 
   friend bool operator==(const durable_meta&, const durable_meta&) = default;
@@ -71,7 +73,8 @@ struct durable_meta {
 /// changes of that term that are newer than the backup, and the master would reuse their serials.
 [[nodiscard]] result<bytes> mark_restored(byte_view meta);
 
-/// The metadata of the empty database that replaces a damaged one. `verified` is that one's, or empty.
+/// The metadata of the empty database that replaces a corrupt one. `verified` is the corrupt database's metadata, or
+/// empty if it is unreadable.
 [[nodiscard]] durable_meta after_loss(const durable_meta& verified);
 
 [[nodiscard]] role role_at_start(const options& configured, const durable_meta& meta);

@@ -54,7 +54,7 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     }
     if (is_name_taken) return objection{refusal::duplicate_name, duplicate_name_message(received.from.name)};
     if (verdict.refused) return objection{*verdict.refused, verdict.message};
-    // A master that has returned from a snapshot of its disk uses serials twice, and the terms do not show it.
+    // A master whose disk was restored from a snapshot reuses serials within its term. Only the checksums reveal that.
     const auto& slave = received.from;
     const auto own_change = shared_.journal.log().checksum_of(slave.history.last);
     if (!verdict.has_tail && own_change && slave.evidence.last_change.value_or(*own_change) != *own_change) {
@@ -92,7 +92,7 @@ void log_shipper::refuse(peer_id from, const open& received, objection cause, in
 std::map<std::string, std::string> log_shipper::recent_refusals(instant now) const {
   std::map<std::string, std::string> out;
   for (const auto& [name, refused_one] : reported_refusals_) {
-    // A refused replica that still runs has asked again by then.
+    // A rejected replica retries within this time, unless it has stopped.
     if (now < refused_one.repeated_at + 3 * shared_.options.retry_delay_max) out.emplace(name, refused_one.message);
   }
   return out;

@@ -13,7 +13,8 @@ in_sync_set::in_sync_set(shared_state& shared, const log_shipper& shipper, const
       maximal_{won.record.slaves},
       renewed_at_{claimed_at} {
   std::erase(expected_, won.former_holder);
-  // Any replica may still take over a new grid. No session matches this entry, so the first write must remove it.
+  // While the record `is_founding`, any replica may take over. This placeholder matches no session, so the master
+  // acknowledges nothing until its first renewal has removed it.
   if (won.record.is_founding) maximal_.emplace_back();
 }
 
@@ -23,7 +24,7 @@ bool in_sync_set::lacks_slave() const {
 
 std::vector<listed_replica> in_sync_set::wanted(instant now) const {
   auto out = shipper_.listable_slaves(inherited_);
-  // With too few slaves nothing is acknowledged, so those that are gone stay in sync.
+  // With too few slaves no change is acknowledged, so disconnected slaves miss nothing and may stay listed.
   const bool keeps_all = shipper_.active_count() < shared_.options.active_slaves_min;
   for (const auto& slave : maximal_) {
     if (slave.name.empty() || std::ranges::count(out, slave.name, &listed_replica::name) != 0) continue;
@@ -51,7 +52,8 @@ void in_sync_set::check_leadership(const std::optional<conditions::arbiter_fault
   shared_.report(event_kind::takeover_trouble, shared_.options.name, shared_.text_of(*unconfirmed_));
 }
 
-// Well before a slave finds the record expired, so that allocations have ended here by then.
+// The time at which the leadership counts as unconfirmed. It is well before a slave finds the record expired, so that
+// this master has ended its allocations by then.
 instant in_sync_set::renewal_overdue_at() const noexcept {
   return renewed_at_ + shared_.options.takeover_timeout * 4 / 5;
 }

@@ -8,22 +8,23 @@
 namespace muster::replication {
 
 /// Decides which slaves a master lists in the arbiter's record. Like Kafka, it keeps the *maximal* in-sync set: every
-/// slave that the record may list, whatever has become of unanswered writes. The master acknowledges nothing while one
-/// of these is not active. It lives for one term.
+/// slave that the record may list, whether or not unconfirmed writes were applied. The master acknowledges nothing
+/// while one of these is not active. The object lives for one term.
 class in_sync_set {
  public:
   /// Without an arbiter, the set stays empty.
   in_sync_set(shared_state& shared, const log_shipper& shipper) noexcept : shared_{shared}, shipper_{shipper} {}
-  /// This replica has taken over in a call that began at `claimed_at`.
+  /// For a master that has won the record. `claimed_at` is when its call to the arbiter began.
   in_sync_set(shared_state& shared, const log_shipper& shipper, const claim& won, instant claimed_at);
 
   /// The slaves that the record should list now.
   [[nodiscard]] std::vector<listed_replica> wanted(instant now) const;
-  /// Call it before the write (rule 2). If the set grew only afterwards, the write could time out and still be applied.
-  /// The master would acknowledge a change without the new slave, and that listed slave could take over and lose it.
+  /// Adds `slaves` to the set. Call it before they are written to the record (rule 2). If the set grew only afterwards,
+  /// the write could time out and still be applied. The master would acknowledge a change without the new slave, and
+  /// that listed slave could take over and lose it.
   void handle_writing(const std::vector<listed_replica>& slaves);
-  /// Call it when the arbiter has confirmed a write that began at `called_at` (rule 1). If the set shrank earlier, the
-  /// write could fail, and a slave that is still listed would miss acknowledged changes.
+  /// Shrinks the set to `slaves`. Call it when the arbiter has confirmed a write that began at `called_at` (rule 1). If
+  /// the set shrank earlier, the write could fail, and a slave that is still listed would miss acknowledged changes.
   void handle_written(const std::vector<listed_replica>& slaves, instant called_at);
   /// Sets or clears `unconfirmed`.
   void check_leadership(const std::optional<conditions::arbiter_fault>& arbiter, instant now);

@@ -143,7 +143,8 @@ void leader::advance(instant now) {
     return proposals_.fail_waiting(serial{}, shared_.history().last, shared_.text_of(*unconfirmed));
   }
   if (active_slaves >= shared_.options.active_slaves_min) {
-    if (in_sync_.lacks_slave()) return;  // it may take over until the arbiter has unlisted it
+    // A missing slave may take over as long as the arbiter's record lists it.
+    if (in_sync_.lacks_slave()) return;
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
     // A change is *replicated* once another replica holds it. Without slaves, it is acknowledged but not replicated.
     if (active_slaves > 0) shared_.journal.advance_replicated(held_by_all_slaves, now);

@@ -33,7 +33,8 @@ class leader {
   void verify_still_master(instant now);
   /// Begins a leadership check and a search for a higher term. Unlike `verify_still_master`, it holds up no caller.
   void begin_term_check(instant now);
-  /// Whether both have ended since. A master that has met a higher term has stepped down instead.
+  /// Whether the check and the search of `begin_term_check` have both ended. If the search finds a higher term, the
+  /// master steps down instead.
   [[nodiscard]] bool has_passed_term_check(instant now) const noexcept {
     return leadership_.answered() >= term_check_ && search_.round().is_over(now);
   }

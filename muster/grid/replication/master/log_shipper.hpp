@@ -42,14 +42,14 @@ class log_shipper {
   void refresh_replica_set(instant now);
   /// Sends each active slave a heartbeat now.
   void ping_active(instant now);
-  /// Returns whether each active slave has repeated this version of the replica set, or a later one, and sends it to
-  /// those that are idle. Slaves of all releases repeat it, so a new version marks the answers that are fresh.
+  /// Returns whether each active slave has echoed this version of the replica set, or a later one. Sends the version to
+  /// idle slaves that lack it. Slaves of all releases echo it, so a new version proves that an answer is fresh.
   [[nodiscard]] bool await_echo(std::uint64_t version, instant now);
   [[nodiscard]] bool has_answered_ping(std::string_view name) const;
   /// Ends the session of this slave, if it still has one, and makes it the master.
   void appoint(std::string_view successor, const std::string& text);
   void close_all(refusal reason, const std::string& text);
-  /// Also takes the slaves out of the `replica_set`.
+  /// Closes all sessions, and removes the slaves from the `replica_set`.
   void end_term(refusal reason, const std::string& text);
 
   /// Before the master answers the caller of a change, it waits for the slaves that are *active* (caught up) or

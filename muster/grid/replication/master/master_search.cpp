@@ -10,8 +10,8 @@ namespace muster::replication {
 
 void master_search::begin(instant now) {
   const auto& options = shared_.options;
-  // A master that has lost all its slaves may be the one that is partitioned. When the network returns, each further
-  // change that it takes would have to be set aside.
+  // A master that has lost all its slaves may be the one that is partitioned. It searches more often, because every
+  // change that it accepts after it was replaced will have to be set aside.
   const bool is_left_alone = slaves_.active_count() == 0 && !shared_.journal.meta().known_replicas.empty();
   const bool is_urgent = !options.has_arbiter && (is_left_alone || shared_.higher_term);
   began_at_ = now;
@@ -32,7 +32,7 @@ std::optional<step_down> master_search::observe(const self_description& other, i
     if (other.role == role::master && other.phase == phase::serving) report_other_master(other);
     return std::nullopt;
   }
-  // Otherwise the next search or start may find no other replica.
+  // Remember the other replica, or the next search or start might not find it.
   if (other.name != self.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   if (shared_.options.has_arbiter || may_become_slave(self, other, shared_.configured_role())) {
     return become_slave(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()));

@@ -12,7 +12,8 @@ namespace muster::replication {
 struct step_down {
   std::string reason;
   bool becomes_slave{false};  ///< otherwise it keeps the role, but accepts no changes
-  bool has_successor{false};  ///< and not a split brain or a clone; a successor may give the role up again
+  /// The cause is a successor, which may give the role up again, rather than a split brain or a clone.
+  bool has_successor{false};
 };
 
 /// A master's regular search for other masters. A search also announces this master to the other replicas.
@@ -28,7 +29,8 @@ class master_search {
   [[nodiscard]] discovery& round() noexcept { return round_; }
   [[nodiscard]] const discovery& round() const noexcept { return round_; }
 
-  /// Judges what another replica says about itself. Logs a master that is no reason to step down.
+  /// Decides from another replica's description whether this master must step down. If the other replica is a master
+  /// that this one can ignore, it is only logged.
   [[nodiscard]] std::optional<step_down> observe(const self_description& other, instant now);
   /// Logs that this master becomes a slave.
   [[nodiscard]] step_down become_slave(const std::string& evidence);

@@ -19,9 +19,9 @@ namespace muster::replication {
 /// committed as part of a batch, and then waits until the slaves acknowledge it. To *complete* a proposal is to answer
 /// its caller, which happens exactly once.
 ///
-/// A barrier, a refused change and a change without effect write nothing, but their answers rest on this replica's
-/// copy. So they wait until all earlier changes are acknowledged, and for a `leadership_check`. If that fails, so do
-/// they.
+/// A barrier, a refused change and a change without effect write nothing, but their answers depend on this replica's
+/// data. So they wait until all earlier changes are acknowledged, and for a `leadership_check`. They fail if that check
+/// fails.
 class proposals {
  public:
   proposals(shared_state& shared, leadership_check& leadership) noexcept : shared_{shared}, leadership_{leadership} {}
@@ -69,7 +69,7 @@ class proposals {
     serial after;  // the answer waits until this change is acknowledged
     result<serial> outcome;
     std::size_t change_bytes{0};
-    leadership_check::number leadership{0};  // the answer waits for this one too; 0 if the call writes a change
+    leadership_check::number leadership{0};  // the check that the answer also waits for; 0 for a write
   };
 
   void finish(answer& call, result<serial> outcome);

@@ -51,7 +51,7 @@ struct slave_session {
   /// When the oldest unanswered heartbeat was sent.
   std::optional<instant> unanswered_heartbeat_at;
   instant last_sent{};
-  std::size_t last_sent_bytes{0};  ///< of the changes in that message
+  std::size_t last_sent_bytes{0};  ///< the size of the changes in the last message
   instant active_since{};
   /// The latest version of the master's list of serving replicas (`replica_set`) that the slave has acknowledged.
   std::uint64_t known_replica_set_version{0};

@@ -20,7 +20,8 @@ void contact_book::handle_locators(std::vector<std::string> addresses, std::uint
 
 void contact_book::handle_contact(const contact& latest, std::uint64_t round) {
   constexpr std::size_t rejections_max = 1024;
-  // A round stops asking when the next one begins, so its silence must not cancel what that one has found.
+  // Ignore an older round. It stops asking when the next round begins, so its "not reached" must not erase a newer
+  // rejection.
   if (round < rejections_round_) return;
   if (latest.outcome == reach::rejected) rejections_round_ = round;
   std::erase_if(rejections_,

@@ -45,7 +45,8 @@ class contact_book {
 
   /// Fails if the replica at an address of the configured locator has rejected the search.
   [[nodiscard]] result<void> check_locators() const;
-  /// Fails if a `known` replica has rejected the search. Unlike one that is down, it could be asked for its data.
+  /// Fails if a `known` replica has rejected the search. Such a replica is running, so the operator can fix the
+  /// connection instead of giving up its data.
   [[nodiscard]] result<void> check_replicas(const std::vector<replica_info>& known,
                                             const std::vector<self_description>& answers) const;
 

@@ -19,8 +19,8 @@ struct listed_replica {
   friend bool operator==(const listed_replica&, const listed_replica&) = default;
 };
 
-/// What the arbiter keeps for a grid (docs/internals/protocols/takeover.md). The holder and the slaves are *listed*:
-/// each of them has every acknowledged change.
+/// The record that the arbiter stores for a grid (docs/internals/protocols/takeover.md). The holder and the slaves are
+/// *listed*: each of them has every acknowledged change.
 struct grid_record {
   uuid database;
   replication::term term;
@@ -32,15 +32,16 @@ struct grid_record {
   bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
 
   [[nodiscard]] bool lists(const listed_replica& replica) const;
-  /// It is listed, and has not lost changes since, as a disk does that returns from a snapshot.
+  /// Whether the replica is listed and still has the acknowledged changes. A disk restored from a snapshot may lack
+  /// them.
   [[nodiscard]] bool vouches_for(const self_description& replica) const;
-  /// The holder's name comes first.
+  /// The names of the listed replicas, with the holder first.
   [[nodiscard]] std::vector<std::string> names() const;
 
   friend bool operator==(const grid_record&, const grid_record&) = default;
 };
 
-/// Lines of text, so that an operator can read them with the arbiter's own tools.
+/// Encodes the record as lines of text, so that an operator can read it with the arbiter's own tools.
 [[nodiscard]] std::string to_text(const grid_record& record);
 /// Ignores lines that a later version has added. Fails with `corrupt`.
 [[nodiscard]] result<grid_record> parse_grid_record(std::string_view text);

@@ -75,7 +75,7 @@ struct replica_set {
   friend bool operator==(const replica_set&, const replica_set&) = default;
 };
 
-/// What tells a replica from a copy of it. Only the handshake carries it, and only from 0.4.0 on.
+/// The data that distinguishes a replica from a clone of it. Only the handshake carries it, and only from 0.4.0 on.
 struct evidence {
   bool has_active_slaves{false};
   std::optional<std::uint64_t> digest{};       ///< see `store::digest`
@@ -234,8 +234,9 @@ struct closed {
   friend bool operator==(const closed&, const closed&) = default;
 };
 
-/// A master passes on an operator's order to copy its database, and repeats that until it has the outcome. The replica
-/// answers each time. Releases before 0.6.0 must not get it. It needs no session.
+/// Carries an operator's order to copy the master's database, or the replica's answer. The master repeats the order
+/// until it has the outcome, and the replica answers each time. The message needs no session, and must not be sent to
+/// releases before 0.6.0.
 struct rejoin {
   enum class step : std::uint8_t { order, working, done, failed };
 

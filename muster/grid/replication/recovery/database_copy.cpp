@@ -125,7 +125,7 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
   receiver_.emplace(shared_, source);
   const auto found = compare(shared_.history(), source.history);
   const bool has_tail = found.has_same_database() && shared_.history().last > found.fork;
-  // An operator who copies a restored or forced database has decided against the tail.
+  // An operator who copies a restored or forced database has already chosen to give up the tail.
   const bool given_up = found.shortfall != shortfall::by_promotion;
   if (has_tail && tail_.begin(found.fork, source, given_up)) return enter(stage::saving_tail);
   continue_receiving(now);

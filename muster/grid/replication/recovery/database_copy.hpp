@@ -41,9 +41,9 @@ class database_copy {
   /// Call it after each input, and at `next_deadline`.
   void advance(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
-  /// Gives up, unless the copy has ended. No write may be pending.
+  /// Cancels the copy, unless it has ended. No write may be pending.
   void cancel();
-  /// The process ends. A write that has begun may still complete.
+  /// Called when the process exits. A write that has begun may still complete.
   void stop() { close(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name)); }
 
   /// Set once the copy has ended. It has no write in progress then.
@@ -77,7 +77,7 @@ class database_copy {
   [[nodiscard]] durable_meta meta_after(const history& copied) const;
 
   void close(refusal reason, const std::string& text);
-  /// The source has gone. A write in progress completes first.
+  /// Handles the loss of the connection or session with the source. A write in progress completes first.
   void lose_source(const std::string& cause, instant now);
   void retry_or_give_up(const std::string& text, instant now);
   void give_up(refusal reason, const std::string& text);

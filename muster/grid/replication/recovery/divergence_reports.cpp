@@ -12,7 +12,8 @@ struct finding {
   std::string message{};
 };
 
-/// Why `other` cannot follow its successor `self`. Nothing if it can, or if `self` refuses it and so reports it anyway.
+/// Why `other` cannot follow its successor `self`. Nothing if it can. Also nothing if `self` rejects it, because the
+/// rejection is reported separately.
 std::optional<std::string> find_obstacle(const self_description& self, const self_description& other) {
   if (!is_serving_master(self) || !compare(other.history, self.history).is_successor()) return std::nullopt;
   if (other.name == self.name && other.role == role::master && other.phase != phase::read_only) {

@@ -15,7 +15,7 @@ class divergence_reports {
  public:
   explicit divergence_reports(shared_state& shared) noexcept : shared_{shared} {}
 
-  /// Called with what each other replica says about itself.
+  /// Called whenever another replica describes itself.
   void observe(const self_description& other, instant now);
   /// A message with the remedy, by the other replica's name.
   [[nodiscard]] std::map<std::string, std::string> current(instant now) const;
@@ -24,8 +24,8 @@ class divergence_reports {
   struct report {
     std::string name;
     std::string message;
-    bool is_about_rows{false};  ///< it lasts until the two can be compared again
-    instant ends_at;            ///< unless that process is heard again
+    bool is_about_rows{false};  ///< such a report lasts until the digests can be compared again
+    instant ends_at;            ///< extended whenever that process is heard from
   };
 
   shared_state& shared_;

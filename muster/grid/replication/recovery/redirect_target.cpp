@@ -5,7 +5,7 @@
 
 namespace muster::replication {
 
-bool redirect_target::knows_better(const self_description& other) const {
+bool redirect_target::has_newer_data(const self_description& other) const {
   const auto found = compare(shared_.history(), other.history);
   const bool is_later = found.is_successor() || found.relation == relation::ahead;
   if (shared_.phase() != phase::stepped_down) return is_later && is_serving_master(other);
@@ -16,14 +16,14 @@ bool redirect_target::knows_better(const self_description& other) const {
 
 void redirect_target::observe(const self_description& other, instant now) {
   if (target_ && target_->incarnation == other.incarnation) target_.reset();
-  if (!knows_better(other) || (target_ && !is_serving_master(other))) return;
+  if (!has_newer_data(other) || (target_ && !is_serving_master(other))) return;
   target_ = other;
   heard_at_ = now;
 }
 
 void redirect_target::advance(instant now) {
   if (!target_) return;
-  // A replica without a session has searched again by then.
+  // A replica without a session searches again within this time, so a running target would have answered.
   const bool is_silent = now >= heard_at_ + 3 * shared_.options.retry_delay_max;
   if (is_silent || shared_.is_master_now() || shared_.phase() == phase::active) target_.reset();
 }

@@ -8,7 +8,7 @@ namespace muster::replication {
 namespace {
 
 constexpr duration order_interval = std::chrono::seconds{1};
-/// A replica without a master calls more often than this.
+/// Longer than the interval at which a replica without a master searches for one.
 constexpr duration order_timeout = std::chrono::seconds{12};
 /// A replica does not answer while it saves its data.
 constexpr duration order_progress_timeout = std::chrono::seconds{60};

@@ -8,17 +8,17 @@
 
 namespace muster::replication {
 
-/// A master's side of `muster replicas rejoin`. It has no session with a replica that it refuses, so it waits until
-/// that replica says anything, and sends the order on the same connection.
+/// A master's side of `muster replicas rejoin`. It has no session with a replica that it refuses, so it waits for any
+/// message from that replica, and sends the order on the same connection.
 class rejoin_orders {
  public:
   explicit rejoin_orders(shared_state& shared) noexcept : shared_{shared} {}
 
   [[nodiscard]] result<void> begin(ticket id, const std::string& name, instant now);
-  /// Called with what each other replica says about itself.
+  /// Called whenever another replica describes itself.
   void observe(peer_id from, const self_description& other);
   void handle_answer(const rejoin& answer, instant now);
-  /// Call it after each input. Returns true if the master should call on the other replicas.
+  /// Call it after each input. Returns true if the master should search for the other replicas now.
   [[nodiscard]] bool advance(instant now);
   /// The name of a replica that has an open order, if any has.
   [[nodiscard]] std::optional<std::string> any_name() const {
@@ -33,7 +33,7 @@ class rejoin_orders {
     ticket caller;
     uuid id;
     instant deadline;
-    uuid process{};  ///< the first with the name that was heard; one that starts later has not been asked
+    uuid process{};  ///< the first process heard under this name; a later one does not get the order
     peer_id peer{};
   };
   using order_map = std::map<std::string, order>;

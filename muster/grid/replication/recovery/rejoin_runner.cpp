@@ -93,8 +93,8 @@ result<bool> rejoin_runner::may_copy(bool is_idle, instant now) const {
                                          : "several masters; run the command at the one that stays");
   }
   if (const auto allowed = check_role(); !allowed) return fail(allowed.error());
-  // The copy gets a new disk id. The master waits for the old one until it has removed that from the arbiter's record.
-  // So a slave in sync leaves only after it has seen that the record is still being written.
+  // The copy gets a new disk id, and the master acknowledges nothing until it has removed the old id from the arbiter's
+  // record. So a slave in sync leaves only after it has seen that the master can still write the record.
   const bool may_be_listed =
       shared_.options.has_arbiter && shared_.phase() == phase::active && !shared_.journal.meta().disk.is_none();
   if (may_be_listed && !arbiter_.has_changed_since(progress.began_at)) {

@@ -14,13 +14,14 @@ inline constexpr duration rejoin_stage_timeout = std::chrono::seconds{30};
 ///
 ///     [searching] -> awaiting_idle -> copying -> catching_up
 ///
-/// The replica serves its own data until the copy is whole. From `copying` on it is a slave, also after a failure.
+/// The replica serves its own data until the copy is complete. From `copying` on it is a slave, also after a failure.
 class rejoin_runner {
  public:
   rejoin_runner(shared_state& shared, const record_watch& arbiter) noexcept : shared_{shared}, arbiter_{arbiter} {}
 
   [[nodiscard]] result<void> begin(operation_slot::on_done done, instant now);
-  /// A master repeats its order until it has the outcome. `own_master` is the one that this replica follows.
+  /// Handles a master's order, which the master repeats until it has the outcome. `own_master` is the master that this
+  /// replica follows.
   void handle_order(peer_id from, const rejoin& order, const std::optional<replica_info>& own_master, instant now);
   void handle_description(peer_id from, const self_description& other);
   void handle_peer_gone(peer_id peer);

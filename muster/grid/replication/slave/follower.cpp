@@ -43,8 +43,8 @@ void follower::back_off(instant now) {
 
 void follower::search(instant now) {
   stage_ = stage::searching;
-  // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
-  const bool is_urgent = shared_.options.has_arbiter && has_seen_master_end_ && failures_ == 1;
+  // Failover waits for the first search after the master's exit, so that search gets a short timeout.
+  const bool is_urgent = shared_.options.has_arbiter && has_seen_master_exit_ && failures_ == 1;
   discovery_.begin(shared_, now, is_urgent ? 2 * shared_.options.discovery_grace : shared_.options.discovery_timeout);
 }
 
@@ -91,7 +91,7 @@ bool follower::is_passed_over(const self_description& master) const {
     const auto found = compare(master.history, other.history);
     if (!is_serving_master(other) || !found.has_same_database()) return false;
     if (found.has_same_terms()) return outranks_twin(other, master);
-    // Of two masters that both go on, a slave stays with its own.
+    // In a split brain between a copy and its original, a slave of the original stays with the original.
     const bool is_of_original = compare(shared_.history(), master.history).copy == copy_side::other;
     return is_stray_copy(master, other) ||
            (found.copy == copy_side::own && is_of_original && other.evidence.has_active_slaves);
@@ -171,7 +171,8 @@ void follower::set_replica_set_from_discovery(instant now) {
   for (const auto& answer : discovery_.answers()) {
     if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
       serving.push_back({answer.replica.name, answer.replica.endpoints});
-      // No master reports new endpoints now, and a slave's locator leads the next search to further replicas.
+      // Store the new endpoints of known slaves, since no master reports them now. The next search can find further
+      // replicas through these slaves' locators.
       const auto& known = shared_.journal.meta().known_replicas;
       if (answer.replica.role == role::slave &&
           std::ranges::count(known, answer.replica.name, &replica_info::name) != 0) {
@@ -238,9 +239,10 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
     if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
   }
   shared_.memory.last_master = received.from.name;
-  has_seen_master_end_ = false;
+  has_seen_master_exit_ = false;
   calling_copy_.reset();
-  // A master without an arbiter does not keep the record true, so this slave gives up its place there.
+  // A master without an arbiter does not update the record. So this slave takes a new disk id, which the record does
+  // not list.
   if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
   shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
   shared_.report(
@@ -311,7 +313,7 @@ void follower::observe(const self_description& other, instant now) {
     } else if (is_suitable(other)) {
       shared_.journal.remember_replica({other.name, other.endpoints}, now);
     }
-    // A master that has taken over waits for this slave, so the slave does not finish a search that began too early.
+    // A new master is waiting for this slave, so restart the search instead of finishing one that began too early.
     const bool is_looking = stage_ == stage::backing_off || stage_ == stage::searching;
     if (shared_.options.has_arbiter && is_looking && other.history.terms.current().number > announced_term_.number) {
       announced_term_ = other.history.terms.current();
@@ -335,7 +337,7 @@ void follower::hurry_search_for(const self_description& master, instant now) {
       std::ranges::find(answers, master.incarnation, [](const auto& one) { return one.replica.incarnation; });
   if (earlier != answers.end() && is_serving_master(earlier->replica)) return;
   failures_ = 0;
-  // If the master has not answered yet, it may just be far away, so the search keeps its time.
+  // Shorten the search only if the master has already answered it. Otherwise the answer may just be slow.
   if (earlier != answers.end()) discovery_.end_by(now + shared_.options.discovery_grace);
 }
 

@@ -39,7 +39,7 @@ class follower {
   void handle_refused(peer_id from, const refused& received, instant now);
   void handle_append(peer_id from, append received, instant now);
   void handle_snapshot_chunk(peer_id from, snapshot_chunk received, instant now);
-  /// Returns whether it has ended the session.
+  /// Returns whether the message has ended the current session.
   bool handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tail_saved(const result<std::string>& outcome, instant now);
@@ -61,7 +61,7 @@ class follower {
   /// Continues with work that had to wait while the store was busy with another write.
   void resume_writes(instant now);
 
-  /// A master may then know this replica by its current disk id.
+  /// Whether a session is open or requested. If so, a master may know this replica by its current disk id.
   [[nodiscard]] bool has_asked_for_session() const noexcept { return session_ || stage_ == stage::opening; }
   [[nodiscard]] phase current_phase() const noexcept;
   /// Why this slave follows no master, if an operator must act.
@@ -72,13 +72,14 @@ class follower {
   }
   /// See `options::startup_catch_up_timeout`. Once false, it stays false.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
-  /// The replicas that have answered the last search, unless that has found a master.
+  /// The replicas that answered the last search. Not set if that search found a master.
   [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
     return replicas_without_master_;
   }
   [[nodiscard]] std::optional<instant> search_end() const noexcept { return search_end_; }
-  /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
-  [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
+  /// Whether the master's process seems to have exited: it closed the last session, or the connection broke. A timeout
+  /// or a switchover does not count.
+  [[nodiscard]] bool has_seen_master_exit() const noexcept { return has_seen_master_exit_; }
   [[nodiscard]] bool is_writing() const noexcept {
     return shared_.is_saving_file || pending_write_ != write_kind::nothing;
   }
@@ -96,7 +97,8 @@ class follower {
   };
   enum class write_kind : std::uint8_t { nothing, terms, changes, chunk, snapshot };
 
-  /// A master on a copy of this replica's database. It may be a rehearsal, so its address is not remembered.
+  /// A master on a copy of this replica's database that has contacted this slave. It may be only a test of a restore,
+  /// so its address is not stored.
   struct calling_copy {
     self_description master;
     std::uint64_t round{0};  ///< the last search that had begun before its first call
@@ -119,21 +121,21 @@ class follower {
 
   // follower.cpp: from searching to an open session
   void search(instant now);
-  /// A master has announced itself during a search, which may have asked it too early and now only waits for dead
-  /// addresses. In that case, the next search follows soon.
+  /// Makes the next search follow soon, because a master has announced itself during this one. This search may have
+  /// asked that master before it served, and may now be waiting only for dead addresses.
   void hurry_search_for(const self_description& master, instant now);
   void back_off(instant now);
   void finish_search(instant now);
   /// Whether `master` is serving, has this replica's database id, and has at least this replica's term number. If this
   /// replica has no database, any serving master is suitable.
   [[nodiscard]] bool is_suitable(const self_description& master) const;
-  /// Refuses a master that lacks changes which this replica has lost to damage.
+  /// Rejects a master that lacks changes which this replica had before its database became corrupt.
   [[nodiscard]] follow_verdict check_against_loss(const self_description& master) const;
   /// Whether a serving master is a copy of another one that has answered.
   [[nodiscard]] bool is_passed_over(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   void set_replica_set_from_discovery(instant now);
-  /// Tells the operator of a master on a copied database that has called, but that the search has not found.
+  /// Reports a master on a copied database that has contacted this slave, but that the search has not found.
   void report_unlisted_copy(instant now);
   void open_session(const discovery::answer& upstream, instant now);
   /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
@@ -170,8 +172,8 @@ class follower {
   discovery discovery_;
   std::optional<std::vector<self_description>> replicas_without_master_;
   std::optional<instant> search_end_;
-  bool has_seen_master_end_{false};
-  term announced_term_;  // of the last master that has made this slave search at once
+  bool has_seen_master_exit_{false};
+  term announced_term_;  // the term of the last master whose announcement has triggered a search
   std::optional<calling_copy> calling_copy_;
   bool has_new_endpoints_{false};  // since the last `open`
   std::optional<condition> obstacle_;

@@ -267,7 +267,7 @@ void follower::lose_master(const std::string& text, instant now) {
 
 bool follower::handle_closed(peer_id from, const closed& received, instant now) {
   if (!in_session(received.session, from)) return false;
-  has_seen_master_end_ = received.reason == refusal::session_unwanted || received.reason == refusal::storage;
+  has_seen_master_exit_ = received.reason == refusal::session_unwanted || received.reason == refusal::storage;
   end_session(std::nullopt, received.message);
   lose_master(received.message, now);
   return true;
@@ -276,7 +276,7 @@ bool follower::handle_closed(peer_id from, const closed& received, instant now) 
 void follower::handle_peer_gone(peer_id peer, instant now) {
   discovery_.handle_peer_gone(peer);
   if (session_ && session_->peer == peer) {
-    has_seen_master_end_ = true;
+    has_seen_master_exit_ = true;
     end_session(std::nullopt, {});
     lose_master("its connection broke", now);
   } else if (stage_ == stage::opening && upstream_.from == peer) {

@@ -30,8 +30,8 @@ class snapshot_receiver {
   /// Marks the chunk from the last `take_next` as stored.
   void mark_stored() { early_chunks_.erase(next_index_++); }
 
-  /// Returns the commit that stores the chunk. That of the last chunk replaces the database, and stores `after` with
-  /// the snapshot's history. An error is a sentence for the operator.
+  /// Returns the commit that stores the chunk. The last chunk's commit replaces the database, and stores `after` with
+  /// the snapshot's history. An error's message is complete and can be shown to the operator.
   [[nodiscard]] result<commit> begin_commit(const snapshot_chunk& chunk, durable_meta after);
   /// Shows the new state to readers. Call it once the commit of the last chunk has succeeded.
   void install();

@@ -25,7 +25,8 @@ result<void> check_bootstrap(const shared_state& shared, const record_watch& arb
 void bootstrapping::begin_asking(instant now) {
   shared_.emptiness.forget_answers();
   first_round_ = shared_.memory.last_discovery_round + 1;
-  // A server that has just started answers only after its own first search, and a silent one prolongs each search.
+  // Allow time for several searches. A server that has just started answers only after its own first search, and an
+  // unreachable server makes each search run until its timeout.
   gives_up_at_ = now + 4 * shared_.options.discovery_timeout;
 }
 

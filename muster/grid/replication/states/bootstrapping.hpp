@@ -10,8 +10,8 @@ namespace muster::replication {
 /// Fails if not even `muster bootstrap --force` would create a grid on this replica.
 [[nodiscard]] result<void> check_bootstrap(const shared_state& shared, const record_watch& arbiter, instant now);
 
-/// An empty replica without an arbiter makes sure that it may create a grid. It is a *candidate*, which others see as a
-/// starting master without a database.
+/// The state in which an empty replica without an arbiter checks that it may create a grid. It is a *candidate*, which
+/// others see as a starting master without a database.
 ///
 /// It becomes a candidate before it asks. In the other order, A and B could both ask, both hear that the other is an
 /// empty slave, and both create a grid. This way at least one of them sees the other, and the one with the later name
@@ -25,7 +25,7 @@ class bootstrapping final : public role_state {
   void handle_message(peer_id from, message& received, instant now) override;
   void observe(const self_description& other, instant now) override;
   void handle_discovery_complete(std::uint64_t round) override { search_.handle_complete(round); }
-  /// The answers to searches from before the candidacy prove nothing.
+  /// Whether this search began after the replica became a candidate. Answers to earlier searches prove nothing.
   [[nodiscard]] bool counts_round(std::uint64_t round) const noexcept { return round >= first_round_; }
 
   [[nodiscard]] instant next_deadline() const override {
@@ -43,7 +43,7 @@ class bootstrapping final : public role_state {
   discovery search_;
   std::uint64_t first_round_{0};
   instant next_search_at_{};
-  instant gives_up_at_{};  ///< on the replicas that are silent
+  instant gives_up_at_{};  ///< when to stop waiting for replicas that do not answer
 };
 
 }  // namespace muster::replication

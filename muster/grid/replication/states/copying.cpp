@@ -71,7 +71,7 @@ void copying::finish_resync(const result<void>& outcome, instant now) {
                    fmt::format("'{}' keeps its empty database for now: {}", name, outcome.error().message));
     return leave(to::starting::in(entry_.former_role, shared_.options));
   }
-  if (former_database_.is_none()) {  // it was corrupt, and the copy has stored the next role
+  if (former_database_.is_none()) {  // the database was corrupt, and the copy has stored the next role
     return leave(to::starting::in(shared_.journal.meta().last_role.value_or(role::slave), shared_.options));
   }
   shared_.memory.abandoned_database = former_database_;

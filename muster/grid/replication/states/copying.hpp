@@ -7,7 +7,8 @@
 
 namespace muster::replication {
 
-/// The replica replaces its database with another replica's. For a rejoin, it first makes a backup of its own.
+/// The state in which the replica replaces its database with another replica's. For a rejoin, it first makes a backup
+/// of its own.
 class copying final : public role_state {
  public:
   copying(const replica_parts& parts, to::copying entry) : role_state{parts}, entry_{std::move(entry)} {}
@@ -37,7 +38,7 @@ class copying final : public role_state {
   void begin_rejoin_copy(const std::string& backup_note, instant now);
   void finish_rejoin(const result<void>& outcome, instant now);
   void finish_resync(const result<void>& outcome, instant now);
-  /// After a copy of another grid's database.
+  /// Replaces the known replicas with those of the source. Called after a copy of another grid's database.
   void adopt_replicas_of_source(instant now);
 
   const to::copying entry_;

@@ -7,8 +7,9 @@
 
 namespace muster::replication {
 
-/// A master without an arbiter has stepped down, and may not become a slave yet. It keeps searching until it can follow
-/// another master, or until the role is vacant. Its searches also make the other replicas report it.
+/// The state of a master without an arbiter that has stepped down, and may not become a slave yet. It keeps searching
+/// until it can follow another master, or until the role is vacant. Its searches also make the other replicas report
+/// it.
 class deposed final : public role_state {
  public:
   deposed(const replica_parts& parts, to::deposed entry, instant now)

@@ -13,7 +13,8 @@ void following::enter(instant now) {
 void following::advance(instant now) {
   const auto* switchover = shared_.operation.get<operations::switchover>();
   if (switchover != nullptr && phase() == phase::active) {
-    // A timeout would leave the outcome unknown, and the command's retry would then depose the other master.
+    // Finish now, even if another replica has become the master. A timeout would leave the outcome unknown, and the
+    // command's retry would then depose that master.
     const auto master = shared_.memory.last_master.value_or("");
     shared_.operation.finish(master == switchover->successor
                                  ? result<void>{}

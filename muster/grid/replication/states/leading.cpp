@@ -16,7 +16,8 @@ leading::leading(const replica_parts& parts, to::leading entry, instant now)
 
 void leading::enter(instant now) {
   leader_.start(now);
-  // An earlier master still accepts changes, which it will have to set aside. So it is told before the first search.
+  // Tell earlier masters at once, before the first search. They still accept changes, which they will have to set
+  // aside.
   for (const peer_id peer : predecessors_) shared_.send(peer, description{.round = 0, .from = shared_.describe_self()});
   if (shared_.operation.get<operations::rejoin>() != nullptr) shared_.operation.cancel_for_promotion();
   shared_.operation.finish({});  // the promotion or bootstrap that has led here

@@ -17,14 +17,14 @@ class role_machine final : public state_view {
  public:
   explicit role_machine(const replica_parts& parts);
 
-  /// No write may be pending, because its outcome would reach a state that has not begun it.
+  /// Replaces the state. No write may be pending, because its outcome would reach the wrong state.
   void become(transition next, instant now);
-  /// Makes the transitions that the states ask for, as far as no write is pending. Returns whether there was one.
+  /// Makes the requested transitions until none is left or a write is pending. Returns whether the state has changed.
   bool settle(instant now);
   /// Ends all sessions at once, and enters the state `halted` when no write is pending.
   void halt(to::halted end, refusal reason, const error& cause, instant now);
 
-  /// The receiver of inputs. While a transition waits for a write, that is a state which ignores them.
+  /// The state that receives inputs. While a transition waits for a write, this is a placeholder that ignores them.
   [[nodiscard]] role_state& active() noexcept { return is_leaving() ? ignorer_ : *current_; }
   /// Null unless the replica is in this state, and is not leaving it.
   template <typename State>

@@ -33,7 +33,8 @@ void starting::take_over(const claim& won) {
 
 bool starting::may_yield_to(const self_description& other) const {
   const auto& options = shared_.options;
-  // An appointed master has no configuration to correct, so a refusal would keep it down for good.
+  // A promoted master yields instead of refusing to start. The operator has no setting to correct, so it would stay
+  // down forever.
   if (is_promotion() || shared_.configured_role() == role::slave) return true;
   const auto found = compare(shared_.history(), other.history);
   if (options.name != options.master_name || options.read_only || other.name == options.name) return false;
@@ -62,7 +63,8 @@ void starting::start_as_slave() {
     }
     new_meta_.previous_terms.reset();
     new_meta_.abandoned.reset();  // only a master needs the record of the changes that it gave up with --force
-    if (new_meta_.last_role) new_meta_.last_role = role::slave;  // a copy stays one until it has followed a master
+    // A restored database keeps its empty `last_role`, which marks it as a copy, until it has followed a master.
+    if (new_meta_.last_role) new_meta_.last_role = role::slave;
     new_meta_.appointed = shared_.appointment_as(role::slave);
   }
   store_role();
@@ -245,7 +247,8 @@ void starting::fall_back_to_slave(const std::string& objection, instant now) {
     shared_.operation.finish(fail(errc::conflict, "'{}' {}: {}", name,
                                   is_bootstrap ? "has not created a grid" : "stays a slave", objection));
   }
-  // Its disk may be full. Further claims would keep the arbiter's record from expiring for the others.
+  // Back off, because this replica's disk may be full. Repeated claims would keep the arbiter's record from expiring,
+  // so no other slave could take over.
   leave(to::starting{.election_backoff_end = now + 2 * shared_.options.takeover_timeout});
 }
 

@@ -9,8 +9,8 @@
 
 namespace muster::replication {
 
-/// The replica takes a role, at the start of the process or later. A master first asks the known replicas whether it
-/// may serve. Both master and slave then persist their role before they do anything else.
+/// The state in which the replica takes a role, at the start of the process or later. A master first asks the known
+/// replicas whether it may serve. Both master and slave then persist their role before they do anything else.
 class starting final : public role_state {
  public:
   starting(const replica_parts& parts, to::starting entry) : role_state{parts}, entry_{std::move(entry)} {}
@@ -42,11 +42,12 @@ class starting final : public role_state {
   void decide_start_as_master(const std::vector<self_description>& others, instant now);
   void handle_objection(const start_verdict& verdict, instant now);
   void begin_term(const start_verdict& verdict);
-  /// A replica that has rejected the search must not pass for one that is down. But it does not stop a master's
-  /// restart, or else one expired certificate would keep the whole grid from accepting changes.
+  /// Fails if a replica has rejected the search, because it must not be mistaken for one that is down. A master's
+  /// restart is exempt: otherwise one expired certificate would keep the whole grid from accepting changes.
   [[nodiscard]] result<void> check_rejections(start_kind kind, const std::vector<self_description>& others) const;
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
-  /// Whether the master of the later term that `other` knows may be among the silent replicas.
+  /// Whether the slave `other` knows a later term, and that term's master may be one of the replicas that did not
+  /// answer.
   [[nodiscard]] bool may_await_successor(const self_description& other) const;
   /// Whether a restarting master has met a slave that is being promoted. That slave withdraws if it has heard this
   /// master, so the grid would be left without one if this master withdrew too.

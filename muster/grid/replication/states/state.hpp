@@ -27,11 +27,11 @@ class role_state : public state_view {
   /// Called after each input.
   virtual void advance(instant /*now*/) {}
   virtual void handle_tick(instant /*now*/) {}
-  /// The handler may move from a message with changes or with a part of a snapshot.
+  /// The handler may move the content out of an `append` or a `snapshot_chunk`.
   virtual void handle_message(peer_id from, message& received, instant /*now*/) {
     if (const auto* granted = std::get_if<opened>(&received)) shared_.decline_session(from, granted->session);
   }
-  /// Called with what each other replica says about itself.
+  /// Called whenever another replica describes itself.
   virtual void observe(const self_description& /*other*/, instant /*now*/) {}
   virtual void handle_peer_gone(peer_id /*peer*/, instant /*now*/) {}
   virtual void handle_discovery_complete(std::uint64_t /*round*/) {}
@@ -47,7 +47,7 @@ class role_state : public state_view {
   [[nodiscard]] const std::optional<transition>& requested_transition() const noexcept { return next_; }
 
  protected:
-  /// From here on, the state gets only the outcome of a write that it has begun.
+  /// Requests a transition. Afterwards the state gets no input, except the outcome of a write that it has begun.
   void leave(transition next) { next_ = std::move(next); }
 
   shared_state& shared_;

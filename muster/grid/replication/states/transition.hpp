@@ -17,7 +17,7 @@ struct starting {
   enum class cause : std::uint8_t {
     slave,
     master,       ///< asks the other replicas first
-    promotion,    ///< likewise, but becomes a slave again if it may not be the master
+    promotion,    ///< also asks first, but becomes a slave again if it may not be the master
     appointment,  ///< a promotion that need not ask: by a switchover, a bootstrap or the arbiter
     vacancy,      ///< a deposed master has found the role vacant
   };

@@ -44,7 +44,8 @@ result<void> read_backup_again(const std::filesystem::path& folder) {
   return written->check_front().and_then([&] { return written->read_rows([](auto&&...) { return result<void>{}; }); });
 }
 
-/// Root may write it in another user's folder, so it never opens a file that exists.
+/// Creates or removes a marker file. It never opens an existing file, because root may run this in another user's
+/// directory.
 void set_mark(const std::filesystem::path& file, bool is_set) {
   ::unlink(file.c_str());
   if (is_set) (void)file_descriptor{::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};

@@ -8,26 +8,26 @@
 
 namespace muster::os {
 
-/// What a backup has besides its rows.
+/// The content of a backup, apart from its rows.
 struct backup_heading {
   bytes meta;  ///< the encoded `durable_meta`
   std::string instance_name;
   bytes revocations;        ///< the whole file; may be empty
-  std::uint64_t bytes_max;  ///< of the database
+  std::uint64_t bytes_max;  ///< an upper bound for the database's size
 };
 
-/// Writes what `backup_database` would, but without a log, and reads it again. Returns its size in bytes. A failure
-/// leaves nothing behind.
+/// Writes a backup like `backup_database`, but without a log, and verifies it by reading it back. Returns its size in
+/// bytes. A failure leaves nothing behind.
 [[nodiscard]] result<std::uint64_t> write_backup(const std::filesystem::path& folder, const backup_heading& heading,
                                                  const row_source& rows);
 
-// A replica and `muster db backup` tell each other these two facts with empty files beside the database. They only
-// inform, so a failure to write one is ignored.
+// Empty marker files beside the database tell `muster db backup` that the replica is stale, and tell the replica when
+// it was backed up. They are only informational, so a failure to write one is ignored.
 
 void mark_outdated(const std::filesystem::path& database, bool is_outdated);
 [[nodiscard]] bool is_marked_outdated(const std::filesystem::path& database);
 void mark_backed_up(const std::filesystem::path& database);
-/// In seconds since 1970; 0 if there was none.
+/// In seconds since 1970; 0 if there has been no backup.
 [[nodiscard]] std::int64_t time_of_last_backup(const std::filesystem::path& database);
 
 }  // namespace muster::os

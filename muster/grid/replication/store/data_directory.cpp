@@ -105,8 +105,8 @@ result<bool> make_directory(const std::filesystem::path& path) {
   return false;
 }
 
-/// Damage is left to the store, which can repair it. But without a sign that the directory is ours, an unreadable file
-/// may be another program's.
+/// Fails if the database belongs to another program or a later version. Corruption is left to the store, which can
+/// repair it. But an unreadable file is rejected if nothing shows that the directory is Muster's.
 result<void> check_compatible(const std::filesystem::path& path, bool has_lock_file) {
   const auto database = database_reader::open(path);
   auto checked = database ? database->check_front() : fail(database.error());

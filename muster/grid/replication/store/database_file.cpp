@@ -16,7 +16,7 @@ constexpr std::uint64_t new_map_bytes_min = std::uint64_t{1} << 20U;
 /// LMDB keeps uncommitted pages on the heap.
 constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{16} << 20U;
 
-/// A second name is enough, but not every file system has them.
+/// Keeps the file under a second name: as a hard link, or as a copy if the file system has no hard links.
 result<void> keep_file(const std::filesystem::path& file, const std::filesystem::path& name) {
   std::error_code failure;
   std::filesystem::create_hard_link(file, name, failure);

@@ -34,7 +34,7 @@ class database_file {
   void omit_checksums() noexcept { has_checksums_ = false; }
   /// Creates the table if necessary; null is LMDB's main table. Later records go there.
   [[nodiscard]] result<void> select(const char* table, unsigned flags);
-  /// It is fastest if the keys of a table rise. A key that the table has is an error.
+  /// Adds a record to the selected table. Ascending keys are fastest. A duplicate key is an error.
   [[nodiscard]] result<void> append(MDB_val key, const lmdb::sealed_value& value);
   /// Returns the digest.
   [[nodiscard]] result<std::uint64_t> write_rows(std::uint64_t generation, const row_source& rows);

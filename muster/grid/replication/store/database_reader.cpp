@@ -19,7 +19,7 @@ bool has_stock_tables(const std::map<std::string, lmdb::tree>& tables) {
 }
 
 std::uint64_t format_in(byte_view stored) {
-  // If the checksum is that of our own record, then another number is damage and no later format.
+  // If the checksum matches the current format's record, a different version number is corruption, not a later format.
   const auto sealed = lmdb::sealed_value::split(stored);
   const auto own = replication::named_checksum(database_format::format_key, database_format::encode_format());
   if (sealed && sealed->checksum == own) return database_format::version;
@@ -62,7 +62,7 @@ result<void> database_reader::read_front() {
   if (!listed) return damage(listed.error().message);
   if (!outcome) return damage(outcome.error().message);
   if (format_ == 0) {
-    // Damage to a name hides only one of our tables.
+    // A corrupt name hides only one table. So if the log table exists, the file is Muster's.
     return tables_.contains(database_format::log_table) ? damage("its format is unreadable") : refuse_format();
   }
   const auto number_in = [this](std::string_view name) {
@@ -165,7 +165,7 @@ result<void> database_reader::read_rows(const row_visitor& visit) {
     if (auto read = read_numbered(name, std::bind_front(replication::row_checksum, number), add); !read) return read;
   }
   if (digest_ && sum != *digest_) return damage("a row is missing or outdated");
-  // Without checksums, nothing shows that the page was the right one.
+  // Without checksums, rows from a page on the free list cannot be trusted: they may be outdated.
   return !digest_ && pages_.has_met_free_page() ? damage(pages_.check_free_list().error().message) : result<void>{};
 }
 

@@ -29,25 +29,25 @@ class database_reader {
 
   /// Fails if the list of tables or `meta` is damaged, and with `incompatible` if the format is not one of ours.
   [[nodiscard]] const result<void>& check_front() const noexcept { return front_; }
-  /// 0 if the file does not say.
+  /// The format's version; 0 if the file does not state one.
   [[nodiscard]] std::uint64_t format() const noexcept { return format_; }
-  /// The sound records of `meta`. None if the whole table may be outdated.
+  /// The intact records of `meta`. Empty if the whole table may be outdated.
   [[nodiscard]] const std::map<std::string, bytes, std::less<>>& meta() const noexcept { return meta_; }
   [[nodiscard]] std::optional<byte_view> find_meta(std::string_view name) const;
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
-  /// Nothing in format 1.
+  /// The stored digest of the rows. Format 1 has none.
   [[nodiscard]] std::optional<std::uint64_t> digest() const noexcept { return digest_; }
   /// Whether this is a copy of the file in which `meta` was written.
   [[nodiscard]] bool is_copy() const;
 
-  /// Visits the rows by table and key. Only the end shows whether one is missing.
+  /// Visits the rows by table and key. A missing row is detected only at the end, by the digest.
   [[nodiscard]] result<void> read_rows(const row_visitor& visit);
-  /// Visits the sound entries in order, also those after a damaged one. A gap counts as damage.
+  /// Visits the intact log entries in order, including those after a corrupt one. A gap counts as corruption.
   [[nodiscard]] result<void> read_log(const change_visitor& visit);
-  /// Checks the pages that hold no content: the list of free ones, and the rows of an unfinished replacement. Call it
-  /// after the other two.
+  /// Checks the pages that hold no live data: the free list, and the rows of an unfinished replacement. Call it after
+  /// `read_rows` and `read_log`.
   [[nodiscard]] result<void> check_spare_pages();
-  /// All of the above.
+  /// Passes the metadata, the rows and the log to `visitor`, and then checks the spare pages.
   [[nodiscard]] result<void> read_all(replication::load_visitor& visitor);
 
   [[nodiscard]] const std::map<std::string, lmdb::tree>& tables() const noexcept { return tables_; }
@@ -65,7 +65,8 @@ class database_reader {
   /// Visits the records of a table with numeric keys. `checksum_of(key, content)` gives the expected checksum.
   template <typename Checksum, typename Visit>
   [[nodiscard]] result<void> read_numbered(const std::string& name, Checksum checksum_of, Visit visit);
-  /// After a failed read it returns that failure instead, because what was not read only looks damaged.
+  /// Returns the error for corruption. After an I/O error it returns that error instead, because unread data only looks
+  /// corrupt.
   [[nodiscard]] tl::unexpected<error> damage(std::string_view clause) const;
 
   std::filesystem::path directory_;

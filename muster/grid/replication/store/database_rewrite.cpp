@@ -77,7 +77,8 @@ result<void> rewrite_database(database_reader& source, const sound_part& part, c
   if (!digest) return fail(digest.error());
   auto meta = source.meta();
   set_own_records(meta, *digest);
-  // A copy gets no identity, because the new file might get the very inode that the original had.
+  // Store an empty identity for a copy. The new file might reuse the original's inode, and would then be mistaken for
+  // it.
   meta[std::string{database_format::original_file_key}] = source.is_copy() ? bytes{} : target->identity();
   return target->write_named(database_format::meta_table, meta)
       .and_then([&] { return target->finish(kept_as); })

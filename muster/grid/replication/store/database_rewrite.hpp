@@ -10,15 +10,15 @@
 /// Functions that write a whole `data.mdb` anew, each atomically (see `database_file`).
 namespace muster::os {
 
-/// What can be used of a database whose rows and `meta` are whole.
+/// The usable part of a database whose rows and `meta` are intact.
 struct sound_part {
-  /// The log from here on is whole, and has each change that may be unacknowledged.
+  /// The log is intact from this serial on. That part includes every change that may be unacknowledged.
   replication::serial log_from;
-  /// Set if older entries of the log, or spare pages, are damaged. A copy does without them.
+  /// Set if older log entries or spare pages are corrupt. A copy leaves them out.
   std::optional<error> harmless_damage;
 };
 
-/// Reads the whole database. Fails with `corrupt` if something is damaged that its replica needs.
+/// Reads the whole database. Fails with `corrupt` if a part that the replica needs is corrupt.
 [[nodiscard]] result<sound_part> find_sound_part(database_reader& source);
 
 /// Writes a copy in the same format into `directory`, which has no database. Returns its size in bytes.

@@ -56,7 +56,8 @@ result<held_database> hold_database(const std::filesystem::path& directory) {
   return out;
 }
 
-/// A backup or an export of a replica that has lost its data would pass for an empty registry.
+/// Like `hold_database`, but fails if the replica has lost its data. A backup or an export of it would look like an
+/// empty registry.
 result<held_database> hold_content(const std::filesystem::path& directory) {
   auto held = hold_database(directory);
   if (!held) return held;
@@ -66,8 +67,8 @@ result<held_database> hold_content(const std::filesystem::path& directory) {
               directory.string());
 }
 
-/// A registry leaves lock files behind, and a backup that is killed its unfinished file. A directory that has no other
-/// files counts as empty.
+/// Whether this is a registry's lock file, or the unfinished file of a killed backup. A directory with only such files
+/// counts as empty.
 bool is_leftover(const std::filesystem::path& name) {
   return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb" || name == database_file::unfinished_name;
 }
@@ -93,7 +94,7 @@ result<void> make_target_directory(const std::filesystem::path& directory) {
               system_message(errno));
 }
 
-/// The revocations lie beside the database, but a grid that is restored on new machines needs them.
+/// Copies the revocation list. It is stored outside the database, but a grid that is restored on new machines needs it.
 result<void> copy_revocations(const std::filesystem::path& from, const std::filesystem::path& to) {
   constexpr std::size_t bytes_max = std::size_t{1} << 20U;
   const auto content = read_file(from / revocations_file, bytes_max);
@@ -132,7 +133,7 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   }
   out.pages_free = database.pages().free_pages();
   out.pages_lost = header.last_page + 1 - std::min(header.last_page + 1, out.pages_used + out.pages_free);
-  // Damage is for `check_database` to report.
+  // Corruption is ignored here; `check_database` reports it.
   static_cast<void>(database.read_log([&](replication::serial number, byte_view) {
     if (out.log_first == 0) out.log_first = number.value();
     out.log_last = number.value();

@@ -54,10 +54,10 @@ struct database_report {
 
 inline constexpr const char* revocations_file = "revocations";
 
-/// Creates the folder if necessary, and locks it for as long as the result lives. Fails unless it is empty.
+/// Creates the directory if necessary, and locks it until the result is destroyed. Fails unless the directory is empty.
 [[nodiscard]] result<file_descriptor> claim_backup_folder(const std::filesystem::path& folder);
 
-/// Told of damage that a copy leaves out; see `sound_part`.
+/// Called when a copy leaves out a corrupt part; see `sound_part`.
 using damage_report = std::function<void(const error&)>;
 
 /// Checks and copies a consistent snapshot of the database, without its free space, and the file `revocations`. Creates

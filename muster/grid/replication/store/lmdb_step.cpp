@@ -19,7 +19,7 @@ namespace format = database_format;
 
 static_assert(sizeof(std::size_t) == sizeof(std::uint64_t), "MDB_INTEGERKEY compares keys as size_t");
 
-/// What a row occupies besides its value: LMDB's 8-byte header, the 8-byte key, a 2-byte offset in the page, and
+/// The space that a row takes besides its value: LMDB's 8-byte header, the 8-byte key, a 2-byte offset in the page, and
 /// the checksum.
 constexpr std::uint64_t row_overhead_bytes = 18 + sealed_value::checksum_bytes;
 

@@ -93,7 +93,7 @@ result<database_reader> prepare_database(const std::filesystem::path& directory)
   if (!part) return fail(part.error());
   if (part->harmless_damage) return fail(*part->harmless_damage);
   if (found->format() == format::version && !found->pages().has_hidden_commit()) return found;
-  // The new file has only our tables.
+  // The new file gets only Muster's tables, so keep the old file if another program has tables in it.
   const auto kept_as =
       found->foreign_tables().empty() ? std::filesystem::path{} : unused_file_name(directory, "shared");
   if (const auto migrated = rewrite_database(*found, *part, directory, kept_as); !migrated) {
@@ -244,7 +244,8 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
           refused.error().code == errc::io_error) {
         return refused;
       }
-      // The rows of its earlier transactions take space that ordinary changes need; see `commit_replacement`.
+      // The rows of the replacement's earlier transactions take space that ordinary changes need; see
+      // `commit_replacement`.
       replacement_ = {};
       static_cast<void>(drop_other_generations());
     }

@@ -93,7 +93,7 @@ class lmdb_store final : public replication::store {
   /// Commits the replacement's transaction if it is open.
   [[nodiscard]] int commit_open_replacement();
   [[nodiscard]] int drop_other_generations();
-  /// Records the instance name, and which file is the original if the database does not say.
+  /// Records the instance name. Also records this file as the original, unless the database already names one.
   [[nodiscard]] result<void> record_identity(const database_reader& found);
   [[nodiscard]] result<void> write_meta_record(std::string_view name, byte_view value);
   /// Warns if another program has put its own tables into the database, or if the file is on a network file system.

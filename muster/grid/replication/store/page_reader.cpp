@@ -27,7 +27,7 @@ struct page_header {
   std::uint16_t upper;
 };
 
-/// The key follows, and in a leaf the value, or the number of its first overflow page.
+/// The header of a node. The key follows it. In a leaf, the value or the number of its first overflow page comes next.
 struct node_header {
   std::uint32_t value_bytes;  ///< in a branch, this and `flags` are the number of the child's page
   std::uint16_t flags;
@@ -48,7 +48,7 @@ constexpr unsigned tree_flags_mask = 0x807e;
 constexpr unsigned tree_depth_max = 32;
 constexpr std::uint64_t page_bytes_min = 512;
 constexpr std::uint64_t page_bytes_max = 32768;
-/// LMDB does not write a page that it frees in the same commit, so a whole file may end before its last page.
+/// LMDB does not write a page that it frees in the same commit, so an intact file may end before its last page.
 constexpr std::uint64_t unwritten_pages_max = 1U << 17U;
 
 /// `source` must be long enough.
@@ -75,7 +75,7 @@ bool page_reader::read_exactly(std::uint64_t offset, std::span<std::uint8_t> out
 
 std::optional<commit_header> page_reader::read_commit_header(std::uint64_t offset) {
   std::array<std::uint8_t, sizeof(page_header) + sizeof(commit_header)> content{};
-  // A writer may be changing it, so read until it stays the same.
+  // A writer may be changing the header, so read until two reads agree.
   for (auto before = content; true; before = content) {
     if (!read_exactly(offset, content)) return std::nullopt;
     if (content == before) break;
@@ -253,7 +253,8 @@ result<page_reader> page_reader::open(const std::filesystem::path& file) {
   out.adopt_hidden_commit();
   out.free_list_state_ = out.read_free_list();
   if (!out.reads_) return fail(out.reads_.error());
-  // A damaged number would otherwise make an older commit the last. Each commit but a file's first frees pages.
+  // Check the transaction number against the free list, because a corrupt number could make an older commit look like
+  // the last. Every commit except a file's first frees pages.
   const auto freed_by = out.last_freeing_transaction_;
   if (out.free_list_state_ && (freed_by ? freed_by != out.header_.transaction : out.previous_.main.records != 0)) {
     return fail(errc::corrupt, "its first pages do not show which commit is the last");
@@ -326,8 +327,9 @@ result<void> page_reader::read_free_list() {
   return own_pages && !std::exchange(met_free_page_, std::nullopt) ? result<void>{} : malformed;
 }
 
-/// The other header may describe the commit after this one under a lower number. Either the number is damaged, or the
-/// header's write has failed, after which LMDB takes back only the number and the last page. That commit is whole.
+/// Switches to the other header if it describes a later commit under a lower transaction number. Either that number is
+/// corrupt, or writing the header failed, after which LMDB resets only the number and the last page. In both cases the
+/// later commit is intact.
 void page_reader::adopt_hidden_commit() {
   auto other = previous_;
   other.last_page = std::max(header_.last_page, file_bytes_ / page_bytes() - 1);

@@ -12,7 +12,7 @@
 
 namespace muster::os::lmdb {
 
-/// LMDB's description of one B-tree, as it lies in the file.
+/// LMDB's on-disk description of one B-tree.
 struct tree {
   std::uint32_t page_bytes;  ///< only in the tree of free pages
   std::uint16_t flags;
@@ -38,13 +38,13 @@ struct commit_header {
   std::uint64_t transaction;
 };
 
-/// Reads the last commit of an LMDB file without LMDB, which trusts its pages: a damaged one crashes it, or makes it
-/// overwrite other data. This class checks each page before it uses it, and a file that passes is safe for LMDB. It
-/// knows LMDB 0.9's format on 64-bit machines, without duplicate keys. See docs/internals/adr/0034.
+/// Reads the last commit of an LMDB file without using LMDB. LMDB trusts the file, so a corrupt page crashes it, or
+/// makes it overwrite other data. This class checks each page before it uses it, and a file that passes is safe for
+/// LMDB. It knows LMDB 0.9's format on 64-bit machines, without duplicate keys. See docs/internals/adr/0034.
 ///
-/// If another process may write the file, the caller must hold a read transaction from before `open`.
-/// All errors about damage have the code `corrupt`, and are a clause such as "page 7 is malformed". A read that the
-/// system fails says nothing about the file: that call and all later ones fail with `io_error`.
+/// If another process may write the file, the caller must hold a read transaction from before `open`. All errors about
+/// damage have the code `corrupt`, and are a clause such as "page 7 is malformed". An I/O error does not show that the
+/// file is corrupt: that call and all later ones fail with `io_error`.
 class page_reader {
  public:
   struct record {
@@ -60,18 +60,18 @@ class page_reader {
   /// Fails with `corrupt` if it is uncertain which commit is the last.
   [[nodiscard]] static result<page_reader> open(const std::filesystem::path& file);
 
-  /// Visits the records that can be found, also behind a damaged page, and then returns the first damage. `flags` are
-  /// those with which the table was created.
+  /// Visits all reachable records, including those after a corrupt page, and then returns the first corruption found.
+  /// `flags` are those with which the table was created.
   [[nodiscard]] result<void> read(const tree& table, unsigned flags, const record_visitor& visit);
 
   /// Fails if the list of free pages is damaged, or names a page that `read` has met. In the latter case either that
   /// list is wrong, or a damaged pointer has led to an outdated page.
   [[nodiscard]] result<void> check_free_list() const;
-  /// Fails once the system has failed a read.
+  /// Fails if any read has had an I/O error.
   [[nodiscard]] const result<void>& check_reads() const noexcept { return reads_; }
   [[nodiscard]] bool has_met_free_page() const noexcept { return met_free_page_.has_value(); }
 
-  /// LMDB would not take this commit for the last, so the file must be written anew before LMDB opens it.
+  /// Whether LMDB would mistake an older commit for the last one. The file must then be rewritten before LMDB opens it.
   [[nodiscard]] bool has_hidden_commit() const noexcept { return has_hidden_commit_; }
 
   [[nodiscard]] const commit_header& header() const noexcept { return header_; }

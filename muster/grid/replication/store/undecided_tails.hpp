@@ -8,17 +8,18 @@
 
 #include "muster/base/result.hpp"
 
-/// A saved tail (diverged_tail.hpp) is *undecided* until an operator applies or discards its changes. A file beside it
-/// says so, whose name is that of the tail with "undecided-" before it. It lists the changes that were applied so far.
+/// A saved tail (diverged_tail.hpp) is *undecided* until an operator applies or discards its changes. A marker file
+/// beside it, named like the tail with the prefix "undecided-", records that. The marker lists the changes that were
+/// applied so far.
 namespace muster::os {
 
-/// Call it before you save the tail, so that a crash in between hides nothing.
+/// Creates the marker. Call it before saving the tail, so that a crash cannot leave a tail without a marker.
 [[nodiscard]] result<void> mark_undecided(const std::filesystem::path& tail);
-/// Returns whether the tail was undecided. Its file stays.
+/// Removes the marker, but not the tail. Returns whether the tail was undecided.
 [[nodiscard]] result<bool> mark_decided(const std::filesystem::path& tail);
 /// The numbers of the applied changes of an undecided tail. Empty for any other.
 [[nodiscard]] result<std::set<std::uint64_t>> read_applied(const std::filesystem::path& tail);
-/// Does nothing unless the tail is undecided. Once all its `total` changes are applied, it is decided.
+/// Records which changes of an undecided tail were applied. Once all `total` changes are applied, the tail is decided.
 [[nodiscard]] result<void> note_applied(const std::filesystem::path& tail, const std::set<std::uint64_t>& numbers,
                                         std::size_t total);
 /// The absolute paths of the undecided tails that are still in `directory`, sorted.

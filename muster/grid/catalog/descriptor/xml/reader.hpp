@@ -38,7 +38,7 @@ struct loaded_application {
   IceGrid::ApplicationDescriptor descriptor;
   std::vector<std::string> warnings;  ///< each begins with the name of a file
   source_map sources;
-  std::vector<std::string> unknown_targets{};  ///< those that match no element; each has a warning
+  std::vector<std::string> unknown_targets{};  ///< targets that match no element; each has a warning
 };
 
 /// Reads an application in the XML format of IceGrid 3.7 (Ice manual, "IceGrid XML Reference"), with the same result as
