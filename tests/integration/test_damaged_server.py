@@ -20,7 +20,7 @@ class DamagedServerTest(FoundedGridTest):
         database = self.founder.data / "registry"
         self.assertIn("wrong checksum", muster("db", "check", database, status=1))
         self.founder.start(wait=False).wait_log("event=database_awaited")
-        self.assertIn("has not got the data back", muster("db", "backup", database, self.folder / "backup", status=1))
+        self.assertIn("has not recovered the data", muster("db", "backup", database, self.folder / "backup", status=1))
         self.founder.kill()
         self.founder.start(wait=False).wait_log("event=database_awaited")
         self.slave.start(wait=False)

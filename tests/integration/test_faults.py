@@ -165,7 +165,7 @@ class SilentPeersTest(unittest.TestCase):
                     pinger.program.process.send_signal(signal.SIGCONT)
                 with self.assertRaises(IceGrid.DeploymentException) as raised:
                     change.result(PATIENCE_S)
-                self.assertIn("it is not known whether it will stay", raised.exception.reason)
+                self.assertIn("may be lost if another replica becomes the master", raised.exception.reason)
 
 
 class KilledMasterTest(unittest.TestCase):

@@ -79,7 +79,7 @@ class AgentsTest(HostsTest):
         servers = self.add_servers("abc", "--etcd", self.start_etcd())
         self.publish(servers, *(self.network.add_ipv6_address(server.machine) for server in servers))
         self.start(*servers[:2])
-        self.wait(lambda: any("founds a grid only when" in line and f"({servers[2].machine.host})" in line
+        self.wait(lambda: any("bootstraps a grid only when" in line and f"({servers[2].machine.host})" in line
                               for line in servers[0].log().splitlines()), "a waits for c")
         self.start(servers[2])
         master = self.wait_grid(servers)

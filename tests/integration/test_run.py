@@ -203,10 +203,10 @@ class RefusalTest(RunTest):
                 ({"Muster.Ice": "no"}, "", "expected 0 or 1"),
                 ({"Muster.Service.OnDemand": "yes"}, "", "expected 0 or 1"),
                 ({"Muster.Service.OnDemand": "1"}, "", 'needs activation="on-demand"'),
-                ({"Muster.Service.Name": None}, "", "goes together"),
+                ({"Muster.Service.Name": None}, "", "must be set together"),
                 ({"Muster.Service.Port": "80", "Muster.Check": "tcp:{port}"}, "", "Muster.Check"),
                 ({"Muster.Check": "ice"}, "", "Muster.Ice=0"),
-                ({}, adapter, "no adapters")):
+                ({}, adapter, "cannot have adapters")):
             with self.subTest(properties=properties, more=more):
                 self.assertIn(sentence, self.deploy(self.server_xml(PLAIN | properties, more=more), status=1))
 

@@ -126,7 +126,7 @@ class LostArbiterTest(TakeoverTest):
         for lose, bring_back in ((self.etcd.pause, self.etcd.resume), (self.etcd.kill, self.etcd.start)):
             master, slave, _ = self.settle()
             lose()
-            self.wait_trouble(master, "takeover is not possible")
+            self.wait_trouble(master, "automatic failover is not possible: ")
             self.wait_progress()
             slave.kill()
             self.assertIsNone(self.try_change(master))
@@ -153,7 +153,7 @@ class LostArbiterTest(TakeoverTest):
         for replica in replicas:
             self.assertEqual(self.ask(f"{replica.name}.Hello", replica), replica.name)
             self.assertLessEqual(self.acknowledged, changes_on(replica))
-            self.wait_trouble(replica, "takeover is not possible")
+            self.wait_trouble(replica, "automatic failover is not possible: ")
             self.assertIsNone(self.try_change(replica))
         self.etcd.start()
         self.settle()

@@ -150,7 +150,7 @@ class ArbiterTest(TakeoverTest):
         drops = master.log().count("slave_dropped")
         self.etcd.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=member)
         for replica in (master, *slaves):
-            self.wait_trouble(replica, "takeover is not possible")
+            self.wait_trouble(replica, "automatic failover is not possible: ")
         self.assertIsNotNone(self.try_change(master))
         self.assertEqual(master.log().count("slave_dropped"), drops)
         self.etcd.call("maintenance/alarm", action="DEACTIVATE", alarm="NOSPACE", memberID=member)

@@ -68,7 +68,7 @@ class WrongRecordTest(TakeoverTest):
         self.command("pause")
         master, slave = self.settle()
         foreign = re.sub("database .*", f"database {uuid.uuid4()}", self.etcd.get(KEY))
-        for record, advice in ((foreign, "give each grid its own"), ("garbage", "not that of a grid")):
+        for record, advice in ((foreign, "give each grid its own"), ("garbage", "not a valid record")):
             self.etcd.put(KEY, record)
             for replica in (master, slave):
                 self.wait_trouble(replica, advice)

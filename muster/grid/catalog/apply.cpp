@@ -133,7 +133,7 @@ class applier {
   [[nodiscard]] result<void> operator()(const record_rollout& proposed) {
     const auto& record = *proposed.record;
     if (!record.is_restart() && current_.rollouts().get(record.id) == nullptr) {
-      return fail(errc::not_found, "the rollout has ended");
+      return fail(errc::not_found, "the rollout's progress cannot be recorded, because the rollout has ended");
     }
     put_record(editor_.rollouts(), proposed.record, serial_, rows_);
     return {};

@@ -94,7 +94,8 @@ result<sync_application> as_sync_application(const state& current, const update_
   const auto* before = current.find_application(proposed.update->name);
   if (before == nullptr) return unknown_application(proposed.update->name);
   if (before->rollout) {
-    return fail(errc::conflict, "application `{}' has an unfinished rollout; use `muster app resume` or `undo`",
+    return fail(errc::conflict,
+                "application `{}' has an unfinished rollout; use `muster app resume` or `muster app undo` first",
                 before->id());
   }
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;

@@ -103,7 +103,9 @@ result<void> apply_external(service_tables& stored, const register_external& edi
   const stored_host entry{hosted_of(*std::move(listing)), existing != nullptr ? existing->row_key : context.serial};
   auto written = row_of(entry);
   if (is_proposal && written.value.value_or(bytes{}).size() > external_row_bytes_max) {
-    return fail(errc::limit_exceeded, "a node without an agent may take at most {} bytes", external_row_bytes_max);
+    return fail(errc::limit_exceeded,
+                "a node without an agent may have at most {} bytes of instances, checks and metadata",
+                external_row_bytes_max);
   }
   rows.push_back(std::move(written));
   stored.external_hosts.put(edit.host.name, entry);
@@ -112,7 +114,7 @@ result<void> apply_external(service_tables& stored, const register_external& edi
 
 result<void> apply_external(service_tables& stored, const deregister_external& edit, std::vector<row>& rows) {
   const auto* existing = stored.external_hosts.get(edit.host);
-  if (existing == nullptr) return fail(errc::not_found, "no node '{}' was written to the catalog", edit.host);
+  if (existing == nullptr) return fail(errc::not_found, "the catalog has no external node '{}'", edit.host);
   if (edit.instance.empty() && edit.check.empty()) {
     rows.push_back(erasure_row(table::external_hosts, existing->row_key));
     stored.external_hosts.erase(edit.host);

@@ -152,7 +152,7 @@ struct service_applier {
   static result<void> refuse_instance(std::string_view id) {
     if (id.empty()) {
       return fail(errc::invalid_argument,
-                  "only an agent has checks and maintenance of a whole node; name a service with ServiceID");
+                  "only an agent supports checks and maintenance for a whole node; name a service with ServiceID");
     }
     return fail(errc::not_found, "no instance is registered with the id '{}'", id);
   }

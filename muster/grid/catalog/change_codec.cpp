@@ -220,13 +220,15 @@ result<change> decode(byte_view input) {
   change_reader in{input};
   const auto version = in.octet();
   if (!input.empty() && version != format_version) {
-    return fail(errc::incompatible, "a change has format {}, but this program knows only {}", version, format_version);
+    return fail(errc::incompatible, "a change has format {}, but this version supports only format {}; upgrade Muster",
+                version, format_version);
   }
   const auto kind_number = in.octet();
-  if (input.size() < 2) return fail(errc::corrupt, "a change ends before its kind");
+  if (input.size() < 2) return fail(errc::corrupt, "an encoded change is truncated: it ends before its kind");
   auto decoded = read_change(static_cast<kind>(kind_number), in);
   if (!decoded) {
-    return fail(errc::incompatible, "a change is of kind {}, which this program does not know", kind_number);
+    return fail(errc::incompatible, "a change is of kind {}, which this version does not support; upgrade Muster",
+                kind_number);
   }
   if (auto finished = in.finish(); !finished) return fail(finished.error());
   return std::move(*decoded);

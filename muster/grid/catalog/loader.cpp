@@ -76,7 +76,7 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
         history.push_back(std::make_shared<const former_version>(std::move(found)));
       });
   }
-  return fail(errc::incompatible, "this program does not know the table");
+  return fail(errc::incompatible, "this version does not support that table of the database; upgrade Muster");
 }
 
 result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view value) {

@@ -34,7 +34,7 @@ result<void> check_request(const check_definition& check) {
   if (!target_of(check)) {
     return fail(
         errc::invalid_argument,
-        "a check of HTTP needs a URL such as http://10.0.0.1:8080/health, and one of TCP or gRPC needs HOST:PORT");
+        "an HTTP check needs a URL such as http://10.0.0.1:8080/health, and a TCP or gRPC check needs HOST:PORT");
   }
   if (!is_word_with("", check.method)) return fail(errc::invalid_argument, "a check's method must be one word");
   std::size_t total = check.method.size() + check.body.size();
@@ -51,7 +51,8 @@ result<void> check_one(const service_check& whole, std::string_view instance_id)
   const bool is_maintenance = check.kind == check_kind::maintenance;
   const bool is_reserved = check.id.starts_with(maintenance_prefix) || check.id == maintenance_id_of(instance_id);
   if (is_maintenance ? check.id != maintenance_id_of(instance_id) : check.id.empty() || is_reserved) {
-    return fail(errc::invalid_argument, "a check needs an id, and {}ID is for maintenance", maintenance_prefix);
+    return fail(errc::invalid_argument, "a check needs an id, and ids such as {}ID are reserved for maintenance",
+                maintenance_prefix);
   }
   if (auto valid = check_line("a check's id", check.id, check_name_bytes_max); !valid) return valid;
   if (auto valid = check_line("a check's name", check.name, check_name_bytes_max); !valid) return valid;
@@ -62,14 +63,15 @@ result<void> check_one(const service_check& whole, std::string_view instance_id)
   if (is_maintenance || check.kind == check_kind::external) return {};
   const auto [least, most] = std::minmax({check.interval_ms, check.timeout_ms, check.remove_after_ms});
   if (check.interval_ms < check_interval_ms_min || least < 0 || most > time_ms_max) {
-    return fail(errc::invalid_argument,
-                "a check needs a TTL or an interval of at least {}ms, and no time above ten years",
-                check_interval_ms_min);
+    return fail(
+        errc::invalid_argument,
+        "a check needs a TTL or an interval of at least {}ms, and its durations must be between zero and ten years",
+        check_interval_ms_min);
   }
   if (check.kind == check_kind::script) return check_command(check.at_agent.command);
   if (check.kind != check_kind::ttl) return check_request(check);
   if (check.target.empty() && check.method.empty() && check.headers.empty() && check.body.empty()) return {};
-  return fail(errc::invalid_argument, "a check with a TTL sends no request");
+  return fail(errc::invalid_argument, "a TTL check cannot have a target, a method, headers or a body");
 }
 
 result<void> check_tagged_address(const std::string& tag, const std::string& address, std::size_t count) {

@@ -68,7 +68,8 @@ result<IceGrid::ApplicationDescriptor> descriptor_for_rollback(const application
   const bool has_copies = descriptor::has_copies(current) && descriptor::has_copies(*earlier);
   const bool can_start_first = has_copies && !descriptor::needs_free_port(*earlier);
   if (starts_first.value_or(false) && !can_start_first) {
-    return fail(errc::invalid_argument, "only a program of `muster run` without --port can start first");
+    return fail(errc::invalid_argument,
+                "--start-first works only for a program that `muster run` has started without --port");
   }
   if (!has_copies) return earlier;
   if (descriptor::encode(descriptor::with_copies_of(current, *earlier)) == descriptor::encode(current)) return current;

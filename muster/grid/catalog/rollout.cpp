@@ -58,7 +58,8 @@ result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
   byte_reader in{input};
   const auto format = in.u8();
   if (!in.failed() && (format < first_rollout_format || format > rollout_format_with_strategy)) {
-    return fail(errc::incompatible, "a rollout has format {}, but this program knows only those up to {}", format,
+    return fail(errc::incompatible,
+                "a rollout has format {}, but this version supports only formats up to {}; upgrade Muster", format,
                 rollout_format_with_strategy);
   }
   auto target = descriptor::decode_application(in.blob());
@@ -71,7 +72,9 @@ result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
   if (format == rollout_format_with_strategy) out.strategy = read_strategy(in);
   while (!in.failed() && !in.at_end()) out.steps.push_back({std::string{in.string()}, in.u8() != 0});
   if (auto finished = in.finish("a rollout"); !finished) return fail(finished.error());
-  if (out.switched > out.steps.size()) return fail(errc::corrupt, "a rollout is past its last server");
+  if (out.switched > out.steps.size()) {
+    return fail(errc::corrupt, "a stored rollout is corrupt: it has more switched servers than steps");
+  }
   return std::make_shared<const rollout>(std::move(out));
 }
 
@@ -109,8 +112,8 @@ result<void> check_can_roll(const descriptor::contents& before, const descriptor
   for (const auto& [name, holder] : holders_in(before)) {
     const auto found = new_holders.find(name);
     if (found == new_holders.end() || found->second == holder) continue;
-    return fail(errc::conflict, "this update cannot roll, because {} passes from {} to {}", name, holder,
-                found->second);
+    return fail(errc::conflict, "this update cannot roll out one server at a time, because {} moves from {} to {}",
+                name, holder, found->second);
   }
   return {};
 }

@@ -143,7 +143,8 @@ bytes encode(const rollout_record& record) {
 result<std::shared_ptr<const rollout_record>> decode_rollout_record(byte_view input) {
   if (input.empty()) return fail(errc::corrupt, "the record of a rollout is empty");
   if (input.front() != rollout_record_format) {
-    return fail(errc::incompatible, "the record of a rollout has format {}, but this program knows only {}",
+    return fail(errc::incompatible,
+                "the record of a rollout has format {}, but this version supports only format {}; upgrade Muster",
                 input.front(), rollout_record_format);
   }
   rollout_reader in{input.subspan(1)};
@@ -151,7 +152,8 @@ result<std::shared_ptr<const rollout_record>> decode_rollout_record(byte_view in
   in.get(out);
   if (auto finished = in.finish("the record of a rollout"); !finished) return fail(finished.error());
   if (out.switched > out.steps.size() || out.applications.empty()) {
-    return fail(errc::corrupt, "the record of a rollout is past its last server, or has no application");
+    return fail(errc::corrupt,
+                "the record of a rollout is corrupt: it has more switched servers than steps, or no application");
   }
   return std::make_shared<const rollout_record>(std::move(out));
 }

@@ -19,7 +19,8 @@ constexpr std::uint8_t application_version_with_strategy = 2;
 [[nodiscard]] result<void> check_version(byte_reader& reader, std::string_view subject) {
   const auto version = reader.u8();
   if (!reader.failed() && version != row_version) {
-    return fail(errc::incompatible, "{} has format {}, but this program knows only {}", subject, version, row_version);
+    return fail(errc::incompatible, "{} has format {}, but this version supports only format {}; upgrade Muster",
+                subject, version, row_version);
   }
   return {};
 }

@@ -75,8 +75,8 @@ result<Record> decode_versioned(std::string_view subject, byte_view input,
   service_reader in{input.subspan(1)};
   in.found = static_cast<service_format>(input.front());
   if (in.found < service_format::first || in.found > newest) {
-    return fail(errc::incompatible, "{} has format {}, but this program knows only 1 to {}", subject, input.front(),
-                static_cast<int>(newest));
+    return fail(errc::incompatible, "{} has format {}, but this version supports only formats 1 to {}; upgrade Muster",
+                subject, input.front(), static_cast<int>(newest));
   }
   Record record;
   in.get(record);

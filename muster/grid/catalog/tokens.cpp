@@ -23,14 +23,15 @@ const stored_token* find_token_named(const token_map& stored, std::string_view n
 
 result<void> check_token(const access_token& token) {
   if (token.name.empty() || token.name.size() > token_name_bytes_max || !is_word_with("-_.@", token.name)) {
-    return fail(errc::invalid_argument, "a token's name has up to {} letters, digits and characters of \"-_.@\"",
+    return fail(errc::invalid_argument,
+                "a token's name must consist of 1 to {} letters, digits or the characters \"-_.@\"",
                 token_name_bytes_max);
   }
   if (token.right != "read" && token.right != "register" && token.right != "admin") {
-    return fail(errc::invalid_argument, "a token's right is read, register or admin");
+    return fail(errc::invalid_argument, "a token's right must be read, register or admin");
   }
   if (token.hash.size() != token_hash_digits || token.hash.find_first_not_of("0123456789abcdef") != token.hash.npos) {
-    return fail(errc::invalid_argument, "a token's hash has {} hexadecimal digits", token_hash_digits);
+    return fail(errc::invalid_argument, "a token's hash must have {} lower-case hexadecimal digits", token_hash_digits);
   }
   return {};
 }
@@ -75,7 +76,8 @@ row row_of(const stored_token& record) {
 result<access_token> decode_token(byte_view input) {
   byte_reader in{input};
   if (const auto format = in.u8(); !input.empty() && format != token_format) {
-    return fail(errc::incompatible, "a token has format {}, but this program knows only {}", format, token_format);
+    return fail(errc::incompatible, "a token has format {}, but this version supports only format {}; upgrade Muster",
+                format, token_format);
   }
   access_token out{std::string{in.string()}, std::string{in.string()}, std::string{in.string()}};
   if (const auto finished = in.finish("a token"); !finished) return fail(finished.error());

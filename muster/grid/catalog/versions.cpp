@@ -91,7 +91,8 @@ row row_of(const former_version& record) {
 result<former_version> read_version_row(std::uint64_t key, byte_view value) {
   byte_reader in{value};
   if (const auto format = in.u8(); !in.failed() && format != version_row_format) {
-    return fail(errc::incompatible, "a former version has format {}, but this program knows only {}", format,
+    return fail(errc::incompatible,
+                "a former version has format {}, but this version supports only format {}; upgrade Muster", format,
                 version_row_format);
   }
   const auto read_stamp = [&] { return edit_stamp{static_cast<std::int64_t>(in.u64()), std::string{in.string()}}; };

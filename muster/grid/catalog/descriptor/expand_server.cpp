@@ -63,7 +63,7 @@ void check_muster_properties(descriptor_scope& scope, const IceGrid::ServerDescr
     scope.refuse("Muster.Service.OnDemand=1 needs activation=\"on-demand\"");
   }
   if (!traits.uses_ice && (is_box || !expanded.adapters.empty() || properties["Muster.Check"] == "ice")) {
-    scope.refuse("a server with Muster.Ice=0 has no adapters, no IceBox services and no Muster.Check=ice");
+    scope.refuse("a server with Muster.Ice=0 cannot have adapters, IceBox services or Muster.Check=ice");
   }
 }
 

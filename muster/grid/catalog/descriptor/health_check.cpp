@@ -74,7 +74,7 @@ result<std::optional<health_check>> read_health_check(
     }
   }
   if (const auto text = value_of("Muster.Check.Failures"); !text.empty() && !read_positive(text, check.failures)) {
-    return refuse("Muster.Check.Failures", "a number from 1 on");
+    return refuse("Muster.Check.Failures", "a whole number of at least 1");
   }
   const auto restart = value_of("Muster.Check.Restart");
   check.restarts = restart == "1";

@@ -184,8 +184,8 @@ template <typename Value>
   descriptor_reader in{input};
   const auto version = in.octet();
   if (!input.empty() && version != format_version) {
-    return fail(errc::incompatible, "{} has format {}, but this program knows only {}", subject, version,
-                format_version);
+    return fail(errc::incompatible, "{} has format {}, but this version supports only format {}; upgrade Muster",
+                subject, version, format_version);
   }
   Value value{};
   in.read(value);

@@ -35,10 +35,14 @@ port_names split_port_names(std::string_view list) {
 
 result<void> check_port_names(const port_names& names) {
   constexpr std::size_t names_max = 16;
-  if (names.size() > names_max) return fail(errc::invalid_argument, "a server may have {} named ports", names_max);
+  if (names.size() > names_max) {
+    return fail(errc::invalid_argument, "a server may have at most {} named ports", names_max);
+  }
   std::set<std::string> variables{port_variable(default_port_name)};
   for (const auto& name : names) {
-    if (!is_port_name(name)) return fail(errc::invalid_argument, "a port's name has 1 to 63 letters, digits, - or _");
+    if (!is_port_name(name)) {
+      return fail(errc::invalid_argument, "a port's name must have 1 to 63 letters, digits, - or _");
+    }
     if (variables.insert(port_variable(name)).second) continue;
     return fail(errc::invalid_argument, "the port name '{}' is reserved, or too similar to another one", name);
   }

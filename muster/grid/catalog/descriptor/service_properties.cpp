@@ -53,16 +53,18 @@ result<service_instance> read_service_properties(const IceGrid::ServerDescriptor
     } else if (key.starts_with("Meta.")) {
       out.meta[key.substr(key.find('.') + 1)] = value;
     } else if (key != "OnDemand" && key != "Ports") {
-      return fail(errc::invalid_argument,
-                  "{}: no such property; there are Name, Port, Ports, Address, Tags, Meta.KEY and OnDemand",
-                  name.substr(0, 100));
+      return fail(
+          errc::invalid_argument,
+          "{}: no such property; Muster.Service.* supports Name, Port, Ports, Address, Tags, Meta.KEY and OnDemand",
+          name.substr(0, 100));
     }
   }
   const bool has_port =
       port == "auto" || (std::from_chars(port.begin(), port.end(), out.port).ptr == port.end() && out.port != 0);
   if (out.name.empty() ? !port.empty() : !has_port) {
     return fail(errc::invalid_argument,
-                "Muster.Service.Name goes together with a Muster.Service.Port from 1 to 65535, or auto");
+                "Muster.Service.Name and Muster.Service.Port must be set together, and the port must be from 1 to "
+                "65535, or auto");
   }
   auto sample = out;
   if (sample.name.empty()) sample.name = "adapter";

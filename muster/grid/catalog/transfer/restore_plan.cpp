@@ -51,7 +51,7 @@ result<void> plan_application(const catalog::state& current, const catalog::appl
   }
   if (now->rollout && (!is_same || !now->rollout->failure.empty())) {
     return fail(errc::conflict,
-                "application '{}' has an unfinished rollout; wait for its end, or run `muster app undo {}`",
+                "application '{}' has an unfinished rollout; wait until it finishes, or run `muster app undo {}`",
                 wanted->name, shell_word(wanted->name));
   }
   if (is_same && !now->rollout) return {};

@@ -167,7 +167,7 @@ TEST(a_master_from_a_snapshot, steps_down_for_a_slave_that_is_ahead) {
   grid_with_backup grid;
   grid.start_copy_on("a", /*is_restored=*/false);
   grid.meet();
-  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("returned to an older state"));
+  EXPECT_THAT(grid.at("a").replica->trouble(), HasSubstr("rolled back to an older state"));
 }
 
 TEST(a_master_from_a_snapshot, does_not_mix_its_changes_with_those_of_a_slave) {

@@ -315,8 +315,8 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
     case relation::ahead:
       if (other.role != role::slave) break;
       return fmt::format(
-          "slave '{0}' has changes up to {1}, but this master only up to {2}: its disk has returned to an older state. "
-          "Promote '{0}', or restart this replica with --force, which discards the missing changes",
+          "slave '{0}' has changes up to {1}, but this master only up to {2}: the master's disk was rolled back to an "
+          "older state. Promote '{0}', or restart this replica with --force, which discards the missing changes",
           other.name, other.history.last, self.history.last);
     case relation::same:
     case relation::behind: break;

@@ -59,12 +59,14 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
   if (record.holder == listing_of(slave.self)) return because("resumes its role");
   if (record.is_paused) {
     if (!slave.others) return std::nullopt;
-    return fail(errc::conflict, "takeover is paused; start '{}', or use `muster replicas resume` or `promote`",
+    return fail(errc::conflict,
+                "automatic failover is paused; start master '{}', or run `muster replicas resume` or `muster replicas "
+                "promote NAME`",
                 record.holder.name);
   }
   if (slave.is_expired) return because("has stopped renewing the arbiter's record");
   // A master with enough other slaves would have removed this slave from the record by now.
-  if (slave.has_stranded_quorum && has_followed_holder) return because("is cut off from the slaves that it needs");
+  if (slave.has_stranded_quorum && has_followed_holder) return because("is partitioned from the slaves that it needs");
   if (slave.has_seen_master_exit && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
     return because("has closed its connection and does not answer");
   }
@@ -107,7 +109,7 @@ claim_verdict check_founding(const candidacy& slave, prng& random) {
   if (!slave.awaited_locators.empty()) {
     return fail(
         errc::unavailable,
-        "'{}' is empty, and founds a grid only when the replicas at `{}` have answered that they are empty too; "
+        "'{}' is empty, and bootstraps a grid only when the replicas at `{}` have answered that they are empty too; "
         "start them, or go ahead without their data by starting this one with Muster.Registry.FoundAlone=1",
         slave.self.name, fmt::join(slave.awaited_locators, "` and `"));
   }
@@ -162,10 +164,10 @@ result<void> check_against_others(const candidacy& slave) {
   const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&
                              slave.furthest.acknowledged > fork_point(slave.self.history, slave.furthest);
   if (!lacks_changes || !slave.record->vouches_for(slave.self)) return {};
-  return fail(
-      errc::conflict,
-      "the arbiter lists this replica, but another has acknowledged changes up to {} that it lacks; promote that one",
-      slave.furthest.acknowledged);
+  return fail(errc::conflict,
+              "the arbiter lists this replica, but it lacks acknowledged changes up to {} that another replica has; "
+              "promote that replica instead",
+              slave.furthest.acknowledged);
 }
 
 }  // namespace
@@ -179,10 +181,11 @@ result<void> check_record(const std::optional<grid_record>& record, const histor
   }
   const term own_term = own.terms.current();
   if (record && (record->term == own_term || record->term.number > own_term.number)) return {};
-  return fail(errc::conflict,
-              "the arbiter's record is {}, so nobody takes over; if arbiter and key are right, use `muster replicas "
-              "promote NAME` with the current or last master",
-              record ? "older than the data" : "missing");
+  return fail(
+      errc::conflict,
+      "the arbiter's record is {}, so automatic failover is not possible; if Muster.Registry.Arbiter and "
+      "Muster.Registry.Arbiter.Key are correct, run `muster replicas promote NAME` with the current or last master",
+      record ? "older than the data" : "missing");
 }
 
 result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {

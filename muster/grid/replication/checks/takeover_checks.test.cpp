@@ -96,7 +96,7 @@ TEST_F(a_candidate, does_not_drop_changes_that_were_acknowledged_without_the_arb
   auto& other = others->emplace_back();
   other.name = "c";
   other.history = furthest;
-  EXPECT_THAT(verdict(), ::testing::HasSubstr("promote that one"));
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("promote that replica instead"));
   EXPECT_THAT(verdict(election_reason::promotion), ::testing::HasSubstr("'c' holds acknowledged changes"));
 }
 

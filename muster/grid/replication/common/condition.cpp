@@ -11,15 +11,16 @@ struct condition_writer {
   const std::string& name;
 
   std::string operator()(const conditions::database_lost& loss) const {
-    const auto lead = fmt::format("'{}' has set its damaged database aside, and serves again when", name);
+    const auto lead = fmt::format("'{}' has set its corrupt database aside, and serves again when", name);
     const std::string_view remedy =
-        "promote a slave with `muster replicas promote NAME`, or move this database's folder away and restore a backup";
+        "promote a slave with `muster replicas promote NAME`, or move this database's directory away and restore a "
+        "backup";
     if (!loss.needed_from_slave) {
-      return fmt::format("{} it has copied a master's. If there is no master, {}", lead, remedy);
+      return fmt::format("{} it has copied the master's database. If there is no master, {}", lead, remedy);
     }
     return fmt::format(
-        "{} a slave answers that has all its {} changes. If none has, give up the last ones: {}. If the "
-        "grid has another master, run {}",
+        "{} it reaches a slave that has all its {} changes. If no slave has them all, give up the missing changes: {}. "
+        "If the grid has another master, run {}",
         lead, *loss.needed_from_slave, remedy, rejoin_command(name));
   }
   std::string operator()(const conditions::unlisted_copy& copy) const {
@@ -30,14 +31,14 @@ struct condition_writer {
         copy.master, copy.location, name);
   }
   std::string operator()(const conditions::storage_failed& failure) const {
-    return fmt::format("the storage of '{}' failed and its state is unknown, so the process ends: {}", name,
+    return fmt::format("the storage of '{}' failed and its state is unknown, so the process exits: {}", name,
                        failure.cause);
   }
   std::string operator()(const conditions::storage_refusal& failure) const {
     return fmt::format("'{}' cannot store new changes: {}", name, failure.cause);
   }
   std::string operator()(const conditions::arbiter_fault& fault) const {
-    return fault.is_unreachable ? "takeover is not possible: " + fault.cause : fault.cause;
+    return fault.is_unreachable ? "automatic failover is not possible: " + fault.cause : fault.cause;
   }
   std::string operator()(const conditions::leadership_unconfirmed& unconfirmed) const {
     return fmt::format(

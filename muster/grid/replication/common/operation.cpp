@@ -43,7 +43,9 @@ error operation_slot::busy_with(std::string_view activity) const {
 }
 
 error operation_slot::interruption() const {
-  return {errc::outcome_unknown, fmt::format("replica '{}' has stopped or changed its role meanwhile", name_)};
+  return {errc::outcome_unknown, fmt::format("replica '{}' has stopped or changed its role during the command, so the "
+                                             "outcome is unknown; see `muster replicas list`",
+                                             name_)};
 }
 
 }  // namespace muster::replication

@@ -55,7 +55,7 @@ void record_watch::set_record(std::optional<grid_record> next) {
   if (next && (!record_ || next->names() != record_->names() || next->is_paused != record_->is_paused)) {
     shared_.report(event_kind::record_changed, next->holder.name,
                    fmt::format("the arbiter lists '{}' as in sync{}", fmt::join(next->names(), "', '"),
-                               next->is_paused ? "; takeover is paused" : ""));
+                               next->is_paused ? "; automatic failover is paused" : ""));
   }
   record_ = std::move(next);
   if (record_) shared_.emptiness.forget_answers();

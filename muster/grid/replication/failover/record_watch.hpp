@@ -55,9 +55,12 @@ class record_watch {
 
   // The errors for an operator whose command needs the arbiter.
   [[nodiscard]] error last_failure() const {
-    return {errc::unavailable, "the arbiter has not confirmed it: " + failure_};
+    return {errc::unavailable, "the arbiter has not confirmed the request: " + failure_};
   }
-  [[nodiscard]] static error timeout() { return {errc::outcome_unknown, "the arbiter has not confirmed it in time"}; }
+  [[nodiscard]] static error timeout() {
+    return {errc::outcome_unknown,
+            "the arbiter has not confirmed the request in time, so its outcome is unknown; see `muster replicas list`"};
+  }
 
  private:
   news note_failure(const error& cause);

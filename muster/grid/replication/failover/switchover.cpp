@@ -100,7 +100,8 @@ bool switchover_runner::handle_resignation_stored(const result<void>& outcome, i
 }
 
 error switchover_runner::successor_lags() const {
-  return {errc::unavailable, fmt::format("'{}' has not kept up with master '{}', so no role has changed",
+  return {errc::unavailable, fmt::format("'{}' has not kept up with master '{}', so no role has changed; retry the "
+                                         "switchover when that slave has caught up",
                                          running()->successor, shared_.options.name)};
 }
 

@@ -71,7 +71,7 @@ result<diverged_tail> decode_tail(byte_view file) {
   const byte_view content = file.first(file.size() - checksum_bytes);
   byte_reader trailer{file.subspan(content.size())};
   if (trailer.u64() != checksum(content)) {
-    return fail(errc::corrupt, "the file of diverged changes is damaged: its checksum is wrong");
+    return fail(errc::corrupt, "the file of diverged changes is corrupt: its checksum is wrong");
   }
 
   byte_reader in{content.subspan(magic.size() + 1)};

@@ -60,8 +60,8 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     if (!verdict.has_tail && own_change && slave.evidence.last_change.value_or(*own_change) != *own_change) {
       return objection{refusal::lost_acknowledged,
                        fmt::format("slave '{0}' and master '{1}' hold different changes under the number {2}, so one "
-                                   "disk has returned to an older state. To keep the slave's, stop '{1}' and promote "
-                                   "'{0}' with --force. To discard them, run {3}",
+                                   "of their disks was rolled back to an older state. To keep the slave's changes, "
+                                   "stop '{1}' and promote '{0}' with --force. To discard them, run {3}",
                                    slave.name, self.name, slave.history.last, rejoin_command(slave.name))};
     }
   }
@@ -109,7 +109,7 @@ void log_shipper::handle_open(peer_id from, const open& received, instant now) {
       if (session.stage == session_stage::waiting) answer_open(session);
       return;
     }
-    remove_session(session, refusal::session_unwanted, "it opens a new session", now);
+    remove_session(session, refusal::session_unwanted, "the replica has opened a new session", now);
     break;
   }
   const follow_verdict verdict = check_follow(received.from, shared_.describe_self());

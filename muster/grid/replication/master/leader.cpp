@@ -27,7 +27,9 @@ void leader::handle_proposal(ticket id, bytes change) {
   }
   const std::size_t active_slaves = slaves_.active_count();
   if (active_slaves < shared_.options.active_slaves_min) {
-    shared_.complete(id, fail(errc::unavailable, "changes need {} active slaves, and only {} are active now",
+    shared_.complete(id, fail(errc::unavailable,
+                              "changes need {} active slaves, and only {} are active now; start the missing slaves, or "
+                              "lower Muster.Registry.MinActiveSlaves",
                               shared_.options.active_slaves_min, active_slaves));
     return;
   }
@@ -170,7 +172,8 @@ void leader::answer_callers(instant now) {
 void leader::stop(refusal reason, const error& uncommitted) {
   const error unknown_outcome{
       errc::outcome_unknown,
-      fmt::format("the change is stored here, but it is not known whether it will stay: {}", uncommitted.message)};
+      fmt::format("the change is stored here, but may be lost if another replica becomes the master: {}",
+                  uncommitted.message)};
   slaves_.end_term(reason, uncommitted.message);
   proposals_.fail_all(uncommitted, unknown_outcome);
 }

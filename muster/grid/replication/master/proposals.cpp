@@ -102,7 +102,8 @@ void proposals::fail_waiting(serial first, serial last, const std::string& reaso
     answer& call = waiting_.front();
     finish(call, call.leadership == 0
                      ? fail(errc::outcome_unknown, "the change is stored here, but {}", reason)
-                     : fail(errc::unavailable, "the answer would rest on unconfirmed data: {}", reason));
+                     : fail(errc::unavailable, "the master cannot answer, because its latest data is unconfirmed: {}",
+                            reason));
   }
 }
 

@@ -354,14 +354,18 @@ result<message> decode(byte_view input) {
                 supported_versions.min, supported_versions.max);
   }
   if (is_handshake != (kind <= last_handshake_kind)) {
-    return fail(errc::incompatible, "a replication message of kind {} in version {} is not known here", kind, version);
+    return fail(errc::incompatible,
+                "a replication message of kind {} in version {} is not supported by this version of Muster", kind,
+                version);
   }
   message out;
   if (!get_alternative(in, kind, out, [](byte_reader& from, auto& fields) {
         get(from, fields);
         get_optional_fields(from, fields);
       })) {
-    return fail(errc::incompatible, "a replication message of kind {} in version {} is not known here", kind, version);
+    return fail(errc::incompatible,
+                "a replication message of kind {} in version {} is not supported by this version of Muster", kind,
+                version);
   }
   // A later version of the program may add fields at the end of a handshake message.
   if (in.failed() || !(is_handshake || in.at_end())) {

@@ -41,7 +41,7 @@ void database_copy::advance(instant now) {
     case stage::receiving:
       if (now < deadline_) return acknowledge(now);
       close(refusal::missed_bound, fmt::format("'{}' has waited too long for the snapshot", shared_.options.name));
-      return lose_source("it is silent", now);
+      return lose_source("it has stopped responding", now);
     case stage::saving_tail:
     case stage::storing:
     case stage::installing:

@@ -163,7 +163,7 @@ TEST_F(a_database_copy, repeats_its_acknowledgement_and_then_gives_up_on_a_silen
   copy->advance(copy->next_deadline());
   EXPECT_TRUE(std::holds_alternative<snapshot_received>(shared->effects.messages.at(0).content));
   copy->advance(now + shared->options.catch_up_timeout);
-  expect_failure("it is silent");
+  expect_failure("it has stopped responding");
 }
 
 TEST_F(a_database_copy, searches_three_times_for_a_source_that_it_knows_only_by_name) {
@@ -282,7 +282,7 @@ TEST_F(a_rejoin_command, replaces_nothing_if_the_data_cannot_be_saved) {
   grid.at("A").events.clear();
   const auto call = command("A", "A");
   end_saving(fail(errc::storage_full, "no room"));
-  expect_failure("A", call, errc::storage_full, "so it keeps it: no room; it is now a slave");
+  expect_failure("A", call, errc::storage_full, "cancelled: no room; the replica keeps its data, and is now a slave");
   EXPECT_FALSE(grid.reported("A", event_kind::snapshot_installed));
   EXPECT_TRUE(grid.is("A", phase::active));
 }
@@ -372,7 +372,7 @@ TEST_F(a_rejoin_command, from_another_grid_does_not_take_a_slave_from_its_master
   grid.inject("A", peer_id{99}, order);
   const auto& answer = std::get<rejoin>(grid.sent_to_unknown_peers.at(0).content);
   EXPECT_EQ(answer.reached, rejoin::step::failed);
-  EXPECT_EQ(answer.text, "'A' follows 'M' in another grid");
+  EXPECT_EQ(answer.text, "'A' follows 'M' in another grid, so this master cannot make it rejoin");
   EXPECT_TRUE(grid.is("A", phase::active));
 }
 

@@ -17,12 +17,13 @@ struct finding {
 std::optional<std::string> find_obstacle(const self_description& self, const self_description& other) {
   if (!is_serving_master(self) || !compare(other.history, self.history).is_successor()) return std::nullopt;
   if (other.name == self.name && other.role == role::master && other.phase != phase::read_only) {
-    return "a former master has this name too, so it cannot follow; restart it with an IceGrid.Registry.ReplicaName of "
-           "its own";
+    return "a former master has the same name as the current master, so it cannot follow; restart the former master "
+           "with an IceGrid.Registry.ReplicaName of its own";
   }
   const auto verdict = check_follow(other, self);
   if (other.phase != phase::refused || verdict.refused || !verdict.has_tail) return std::nullopt;
-  return "it cannot save the changes that only it has, and its log says why; to set its data aside, run " +
+  return "the replica cannot save its unreplicated changes, so it cannot follow the master (see its log); to set its "
+         "data aside, run " +
          rejoin_command(other.name);
 }
 
@@ -42,10 +43,11 @@ finding compare_replicas(const self_description& self, const self_description& o
   if (!self.evidence.digest || !other.evidence.digest) return {agree};
   if (other.history.last != found.fork || self.history.last != found.fork) return {rows_not_comparable};
   if (self.evidence.digest == other.evidence.digest) return {agree};
-  return {rows_differ,
-          fmt::format("its rows differ from those of '{}' after the same change; compare their `muster db export`, and "
-                      "then run {} or {} for the wrong one; if that is the master, first promote a slave",
-                      self.name, rejoin_command(other.name), rejoin_command(self.name))};
+  return {
+      rows_differ,
+      fmt::format("its rows differ from those of '{}' after the same change; compare their `muster db export`, and "
+                  "then run {} or {} for the replica with the wrong data; if that is the master, first promote a slave",
+                  self.name, rejoin_command(other.name), rejoin_command(self.name))};
 }
 
 }  // namespace

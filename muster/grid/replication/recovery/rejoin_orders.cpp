@@ -54,7 +54,9 @@ bool rejoin_orders::advance(instant now) {
     const bool is_sent = !entry->second.process.is_none();
     if (now >= entry->second.deadline) {
       finish(entry, fail(is_sent ? errc::outcome_unknown : errc::unavailable,
-                         "no replica named '{}' answers the master", entry->first));
+                         "no replica named '{}' answers the master; check the name, and that the replica is running "
+                         "and can reach the master",
+                         entry->first));
     } else if (is_sent) {
       send(entry->second);
     }
@@ -64,7 +66,10 @@ bool rejoin_orders::advance(instant now) {
 
 void rejoin_orders::interrupt() {
   while (!by_name_.empty())
-    finish(by_name_.begin(), fail(errc::outcome_unknown, "'{}' is no longer the master", shared_.options.name));
+    finish(by_name_.begin(),
+           fail(errc::outcome_unknown,
+                "'{}' is no longer the master, so the outcome of the rejoin is unknown; see `muster replicas list`",
+                shared_.options.name));
 }
 
 void rejoin_orders::send(const order& open_order) const {

@@ -10,7 +10,9 @@ namespace muster::replication {
 
 result<void> rejoin_runner::check_role() const {
   const auto& name = shared_.options.name;
-  if (shared_.options.read_only) return fail(errc::conflict, "replica '{}' is read-only", name);
+  if (shared_.options.read_only) {
+    return fail(errc::conflict, "replica '{}' is read-only and cannot rejoin; restart it without --readonly", name);
+  }
   if (shared_.role() == role::master &&
       (shared_.options.has_arbiter || shared_.describe_self().evidence.has_active_slaves)) {
     return fail(errc::conflict, "'{}' is the master of other replicas; first promote one of them, or let them rejoin",
@@ -40,7 +42,8 @@ void rejoin_runner::handle_order(peer_id from, const rejoin& order, const std::o
     answer_order(from, last_order_, outcome);
   };
   if (own_master && order.from.history.database != shared_.history().database) {
-    return done(fail(errc::conflict, "'{}' follows '{}' in another grid", shared_.options.name, own_master->name));
+    return done(fail(errc::conflict, "'{}' follows '{}' in another grid, so this master cannot make it rejoin",
+                     shared_.options.name, own_master->name));
   }
   shared_.operation.begin(operations::rejoin{stage::awaiting_idle, now, now + rejoin_stage_timeout}, done);
   running()->masters[order.from.incarnation] = {from, order.from};
@@ -89,8 +92,9 @@ result<bool> rejoin_runner::may_copy(bool is_idle, instant now) const {
   const operations::rejoin& progress = *running();
   if (progress.masters.size() != 1) {
     return fail(errc::conflict, "'{}' reaches {}", name,
-                progress.masters.empty() ? "no master of another name, so nothing has changed"
-                                         : "several masters; run the command at the one that stays");
+                progress.masters.empty()
+                    ? "no master of another name to copy from, so nothing has changed; check that the master is running"
+                    : "several masters; run the command at the master that you want to keep");
   }
   if (const auto allowed = check_role(); !allowed) return fail(allowed.error());
   // The copy gets a new disk id, and the master acknowledges nothing until it has removed the old id from the arbiter's

@@ -308,7 +308,7 @@ void follower::handle_tick(instant now) {
   if (now >= session_->last_received + silence_timeout()) {
     end_session(refusal::missed_bound,
                 fmt::format("'{}' has not heard from its master for too long", shared_.options.name));
-    lose_master("it is silent", now);
+    lose_master("it has stopped responding", now);
   } else if (now >= std::max(session_->last_received, session_->last_sent) + 2 * shared_.options.resend_interval) {
     acknowledge(now);
   }

@@ -19,7 +19,9 @@ result<void> check_bootstrap(const shared_state& shared, const record_watch& arb
                 arbiter.fault() ? "; but " + shared.text_of(*arbiter.fault()) : "");
   }
   if (options.can_bootstrap) return {};
-  return fail(errc::conflict, "replica '{}' is not a server agent with --join", options.name);
+  return fail(errc::conflict,
+              "replica '{}' is not a server agent with --join, so `muster bootstrap` does not apply to it",
+              options.name);
 }
 
 void bootstrapping::begin_asking(instant now) {

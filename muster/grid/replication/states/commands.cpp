@@ -22,11 +22,15 @@ result<void> commands::check_promotion_at_master(const std::string& successor, b
   }
   if (!shared_.options.has_arbiter &&
       std::ranges::count(parts_.shipper.listable_slaves({}), successor, &listed_replica::name) != 0) {
-    return fail(errc::conflict, "'{}' has an arbiter and master '{}' has none; finish adopting or dropping it first",
-                successor, name);
+    return fail(
+        errc::conflict,
+        "'{}' has an arbiter and master '{}' has none; give both the same Muster.Registry.Arbiter before a switchover",
+        successor, name);
   }
   if (parts_.shipper.peer_of(successor)) return {};
-  return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
+  return fail(errc::not_found,
+              "'{}' is not an active slave of master '{}', so it cannot be promoted; see `muster replicas list`",
+              successor, name);
 }
 
 result<void> commands::check_promotion_at_slave(const std::string& successor) const {
@@ -36,13 +40,18 @@ result<void> commands::check_promotion_at_slave(const std::string& successor) co
   const auto* const running = shared_.operation.get<operations::rejoin>();
   const bool cancels_copy = running != nullptr && running->reached >= operations::rejoin::stage::copying;
   if ((slave == nullptr && !cancels_copy) || !shared_.history().has_database()) {
-    return fail(errc::unavailable, "replica '{}' is starting, is read-only or has stepped down", name);
+    return fail(errc::unavailable,
+                "replica '{}' cannot carry out a promotion now, because it is empty, is starting, is read-only or has "
+                "stepped down",
+                name);
   }
   if (const auto master = slave != nullptr ? slave->follower().current_master() : std::nullopt) {
-    return fail(errc::not_master, "master '{}' is running; ask it to hand over", master->name);
+    return fail(errc::not_master, "master '{}' is running; run the command at that master for a switchover",
+                master->name);
   }
   if (successor == name) return {};
-  return fail(errc::not_master, "'{}' reaches no master that could hand over; ask '{}' itself", name, successor);
+  return fail(errc::not_master, "'{}' reaches no master that could hand over; run the command at '{}' itself", name,
+              successor);
 }
 
 result<void> commands::promote(ticket id, const std::string& successor, bool force) {
@@ -69,7 +78,9 @@ result<void> commands::promote(ticket id, const std::string& successor, bool for
 
 result<void> commands::pause(ticket id, bool pauses, instant now) {
   if (!shared_.options.has_arbiter) {
-    return fail(errc::conflict, "replica '{}' has no arbiter, so nobody takes over; see Muster.Registry.Arbiter",
+    return fail(errc::conflict,
+                "replica '{}' has no arbiter, so there is no automatic failover to pause or resume; see "
+                "Muster.Registry.Arbiter",
                 shared_.options.name);
   }
   return check_free(/*outranks_rejoin=*/true).map([&] { pause_.begin(id, pauses, now); });

@@ -25,9 +25,11 @@ bool copying::is_cancelled() const {
 void copying::handle_file_saved(const result<std::string>& path, instant now) {
   if (copy_) return copy_->handle_tail_saved(path, now);
   if (is_cancelled()) return leave(to::starting{});
-  if (path) return begin_rejoin_copy("; its own is saved in " + *path, now);
-  shared_.operation.finish(fail(path.error().code, "'{}' cannot save its data, so it keeps it: {}; it is now a slave",
-                                shared_.options.name, path.error().message));
+  if (path) return begin_rejoin_copy("; its previous database is saved in " + *path, now);
+  shared_.operation.finish(fail(
+      path.error().code,
+      "'{}' cannot back up its data, so the rejoin is cancelled: {}; the replica keeps its data, and is now a slave",
+      shared_.options.name, path.error().message));
   leave(to::starting{});
 }
 
@@ -77,7 +79,7 @@ void copying::finish_resync(const result<void>& outcome, instant now) {
   shared_.memory.abandoned_database = former_database_;
   adopt_replicas_of_source(now);
   shared_.report(event_kind::became_slave, name,
-                 fmt::format("'{}' had an empty database, and '{}' remembers or lists it, so it has copied that "
+                 fmt::format("'{}' had an empty database, and belongs to the grid of '{}', so it has copied that "
                              "replica's database and runs as a slave",
                              name, source));
   leave(to::starting{});

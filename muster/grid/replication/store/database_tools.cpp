@@ -63,7 +63,9 @@ result<held_database> hold_content(const std::filesystem::path& directory) {
   if (!held) return held;
   const auto meta = replication::decode_meta(held->reader->find_meta(database_format::state_key).value_or(byte_view{}));
   if (!meta || !meta->lost) return held;
-  return fail(errc::corrupt, "the database in '{}' was damaged, and its replica has not got the data back yet",
+  return fail(errc::corrupt,
+              "the database in '{}' was corrupt, and its replica has not recovered the data yet; use another replica's "
+              "database or a backup",
               directory.string());
 }
 

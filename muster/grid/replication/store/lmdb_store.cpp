@@ -97,7 +97,7 @@ result<database_reader> prepare_database(const std::filesystem::path& directory)
   const auto kept_as =
       found->foreign_tables().empty() ? std::filesystem::path{} : unused_file_name(directory, "shared");
   if (const auto migrated = rewrite_database(*found, *part, directory, kept_as); !migrated) {
-    return fail(migrated.error().code, "the database must be written anew in format {}, and is unchanged: {}",
+    return fail(migrated.error().code, "the database could not be rewritten in format {}, and is unchanged: {}",
                 format::version, migrated.error().message);
   }
   return database_reader::open(directory);
@@ -508,7 +508,9 @@ result<void> lmdb_store::record_failure(int status) {
     return fail(errc::storage_full, "the disk with the database in '{}' is full: {}", directory_.string(),
                 mdb_strerror(status));
   }
-  return fail(errc::storage_full, "the database in '{}' is full: its map has reached its limit of {} MiB",
+  return fail(errc::storage_full,
+              "the database in '{}' is full: its map has reached its limit of {} MiB; raise "
+              "Muster.Registry.LMDB.MapSizeMax and restart the replica",
               directory_.string(), pages_limit_ * page_bytes_ / mebibyte);
 }
 

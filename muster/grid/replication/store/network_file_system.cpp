@@ -22,8 +22,8 @@ std::optional<std::string> network_warning(std::uint32_t type) {
   for (const auto& [number, name] : network_types) {
     if (number != type) continue;
     return fmt::format(
-        "the database seems to be on a network file system ({}), where LMDB's locks and memory map are not "
-        "reliable, so it may be damaged; use a local disk, and slaves for copies on other machines",
+        "the database seems to be on a network file system ({}), where LMDB's locks and memory map are not reliable, "
+        "so it may become corrupt; use a local disk, and run slaves to keep copies on other machines",
         name);
   }
   return std::nullopt;

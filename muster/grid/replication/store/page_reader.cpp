@@ -257,7 +257,7 @@ result<page_reader> page_reader::open(const std::filesystem::path& file) {
   // the last. Every commit except a file's first frees pages.
   const auto freed_by = out.last_freeing_transaction_;
   if (out.free_list_state_ && (freed_by ? freed_by != out.header_.transaction : out.previous_.main.records != 0)) {
-    return fail(errc::corrupt, "its first pages do not show which commit is the last");
+    return fail(errc::corrupt, "its header pages do not show which commit is the last");
   }
   return out;
 }
@@ -283,7 +283,7 @@ result<void> page_reader::read_headers(const std::filesystem::path& file) {
   header_ = is_second_newer ? *second : *first;
   previous_ = is_second_newer ? *first : *second;
   if (header_.transaction % 2 != (is_second_newer ? 1U : 0U) || header_.last_page + 1 < header_pages) {
-    return fail(errc::corrupt, "its first pages contradict each other");
+    return fail(errc::corrupt, "its header pages contradict each other");
   }
   if (file_bytes_ < header_pages * page_bytes() ||
       header_.last_page > file_bytes_ / page_bytes() + unwritten_pages_max) {

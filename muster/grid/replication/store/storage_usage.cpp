@@ -29,12 +29,18 @@ void storage_watch::update(gauge& resource, std::uint64_t used, std::uint64_t li
   if (thresholds_reached > resource.reported_thresholds) {
     resource.reported_thresholds = thresholds_reached;
     if (report_) {
+      const std::string_view message =
+          &resource == &map_
+              ? "the database is nearing its size limit, at which changes are rejected; raise "
+                "Muster.Registry.LMDB.MapSizeMax and restart the replica"
+              : "the database's disk is filling up, and changes are rejected once it is full; free some space";
       report_(event{severity::warning, "storage_filling"}
                   .with("database", database_)
                   .with("limit", resource.name)
                   .with("used_percent", percent)
                   .with("used_bytes", used)
-                  .with("limit_bytes", limit));
+                  .with("limit_bytes", limit)
+                  .with("message", message));
     }
     return;
   }
