@@ -30,11 +30,12 @@ using owned_key = std::unique_ptr<EVP_PKEY, openssl_deleter<EVP_PKEY_free>>;
 using owned_buffer = std::unique_ptr<BIO, openssl_deleter<BIO_free>>;
 
 constexpr std::size_t pem_bytes_max = std::size_t{1} << 20U;
-/// A new certificate is valid at once, also on a machine whose clock is behind.
+/// A new certificate is backdated by this time, so that it is valid at once even on a machine whose clock is behind.
 constexpr long clock_skew_s = 3600;
-/// So the beginning of its validity does not tell when it was made. A comment has that time, in ms after this text.
+/// Because of the backdating, `notBefore` is not the time of issue. That time is in the certificate's comment
+/// extension: this prefix, followed by milliseconds since the epoch.
 constexpr std::string_view time_comment_lead = "made_ms=";
-/// It is no OU, because `IceSSL.TrustOnly` compares each OU with the one that it wants.
+/// This marker is a title rather than an OU, because `IceSSL.TrustOnly` requires every OU of a subject to match.
 constexpr std::string_view no_programs_title = "no-programs";
 
 struct key_pair {
@@ -48,7 +49,7 @@ struct certificate_content {
   std::chrono::days lifetime;
 };
 
-/// The callback keeps OpenSSL from asking the terminal for a password.
+/// Reads a key or a certificate from a PEM file. `no_password` keeps OpenSSL from prompting on the terminal.
 template <typename Owner>
 result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::string_view expected) {
   const auto text = read_text_file(file, pem_bytes_max);
@@ -76,7 +77,8 @@ std::vector<std::string> subject_values(const X509& certificate, int attribute) 
   return values;
 }
 
-/// Without the comment, it returns the beginning of the validity. That errs towards "revoked".
+/// Returns when the certificate was issued. Without the comment extension, falls back to `notBefore`. That time is
+/// earlier, so in case of doubt the certificate counts as revoked.
 std::int64_t time_made_ms(const X509& certificate) {
   std::tm begin{};
   ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &begin);
@@ -85,7 +87,7 @@ std::int64_t time_made_ms(const X509& certificate) {
       static_cast<ASN1_IA5STRING*>(X509_get_ext_d2i(&certificate, NID_netscape_comment, nullptr, nullptr))};
   const auto text = comment ? std::string{comment->data, comment->data + comment->length} : "";
   if (!text.starts_with(time_comment_lead)) return begin_ms;
-  // Another authority may have copied the comment from a request.
+  // Accept only a plausible time, because another CA may have copied the comment from a signing request.
   const auto made_ms = config::parse_integer(text.substr(time_comment_lead.size())).value_or(0);
   return made_ms >= begin_ms && made_ms <= begin_ms + (clock_skew_s + 1) * 1000 ? made_ms : begin_ms;
 }
@@ -223,7 +225,7 @@ result<certificate_content> content_for(const certificate_order& order, const st
   return content;
 }
 
-/// The folder may have the authority's certificate already, as the authority's own folder does.
+/// Writes the CA's certificate to `file`, unless it is already there, as in the CA's own directory.
 result<void> copy_authority(const X509& authority, const std::filesystem::path& file) {
   const auto present = read_pem_certificate(file);
   if (!present) return write_pem_certificate(file, authority);
@@ -261,7 +263,7 @@ result<machine_identity> read_identity(const std::filesystem::path& certificate)
 }
 
 result<void> create_authority(const std::filesystem::path& folder, std::chrono::days lifetime) {
-  // Authorities have distinct names, so that a peer can trust an old and a new one at once.
+  // A random tag gives each CA a distinct name, so that a peer can trust an old and a new CA at the same time.
   std::array<unsigned char, 4> tag{};
   if (RAND_bytes(tag.data(), tag.size()) != 1) return fail(errc::unavailable, "OpenSSL has no random numbers");
   const auto made =

@@ -12,10 +12,10 @@
 
 struct x509_st;
 
-/// A grid's authority, and the certificates of its machines (docs/reference/access.md).
+/// Creates a grid's certificate authority (CA), and issues the certificates of its machines (docs/reference/access.md).
 namespace muster::os {
 
-/// The files in a machine's folder. An authority's folder has the first, and `authority_key_file`.
+/// The files in a machine's TLS directory. The CA's directory has `authority_file` and `authority_key_file`.
 inline constexpr std::string_view authority_file = "ca.pem";
 inline constexpr std::string_view certificate_file = "cert.pem";
 inline constexpr std::string_view key_file = "key.pem";
@@ -27,21 +27,21 @@ enum class machine_role : std::uint8_t { agent, server };
   return role == machine_role::server ? "server" : "agent";
 }
 
-/// What a certificate's subject says: the name is its CN, and the role its OU.
+/// The identity in a certificate's subject: the CN is the machine's name, and the OU is its role.
 struct machine_identity {
   std::string name;
   machine_role role{machine_role::agent};
   bool may_run_programs{true};  ///< false if the subject has `title=no-programs`
 };
 
-/// Does not verify the certificate.
+/// Extracts the holder's name and rights, and the time of issue. Does not verify the certificate.
 [[nodiscard]] trust::credential credential_of(const x509_st& certificate);
 
 /// Reads the first certificate of a PEM file, and does not verify it. Fails with `invalid_argument` if it lacks a name
 /// or a role, or else like `read_file`.
 [[nodiscard]] result<machine_identity> read_identity(const std::filesystem::path& certificate);
 
-/// Creates the folder if necessary. Fails with `already_exists` if it has an authority.
+/// Creates a CA in `folder`, and the directory if necessary. Fails with `already_exists` if it already holds a CA.
 [[nodiscard]] result<void> create_authority(const std::filesystem::path& folder, std::chrono::days lifetime);
 
 struct certificate_order {
@@ -49,7 +49,7 @@ struct certificate_order {
   std::vector<std::string> hosts{};  ///< addresses and DNS names, beside loopback and the machine's name
   std::filesystem::path authority_folder{};
   std::filesystem::path folder{};
-  std::chrono::days lifetime{};  ///< ends with the authority's at the latest
+  std::chrono::days lifetime{};  ///< shortened if the CA's certificate expires earlier
 };
 
 struct issued_certificate {
@@ -57,8 +57,9 @@ struct issued_certificate {
   std::string last_day;  ///< such as 2031-01-31, in UTC
 };
 
-/// Fills a machine's folder, and creates it if necessary. The certificate is good for both ends of a connection. Fails
-/// with `already_exists`, and writes nothing, if the folder has a key, a certificate or another authority.
+/// Writes a machine's key and certificate, and the CA's certificate, to `order.folder`. Creates that directory if
+/// necessary. The certificate is valid for both TLS clients and TLS servers. Fails with `already_exists`, and writes
+/// nothing, if the directory already holds a key, a certificate or another CA's certificate.
 [[nodiscard]] result<issued_certificate> issue_certificate(const certificate_order& order);
 
 }  // namespace muster::os

@@ -15,7 +15,8 @@ struct daemon_options {
   bool keeps_directory{};          ///< --nochdir: do not change to the directory /
   bool redirects_output{};         ///< the caller will redirect standard output to a file
   bool redirects_error{};
-  bool is_daemon_already{};  ///< see `own_program::is_successor`: no command waits, and the pid file has this process
+  /// True after a reload (`own_program::is_successor`). No command waits, and the pid file already names this process.
+  bool is_daemon_already{};
 };
 
 /// The daemon's pipe to the command: the foreground process that called `daemonise` and waits for the daemon to start.

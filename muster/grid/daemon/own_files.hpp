@@ -9,7 +9,7 @@ namespace muster::os {
 /// This process's open file descriptors, without the standard streams. Another thread may close any of them meanwhile.
 [[nodiscard]] std::vector<int> own_file_descriptors();
 
-/// 0 unless `socket` is one of IPv4 or IPv6.
+/// The local port of an IPv4 or IPv6 socket; 0 for any other file descriptor.
 [[nodiscard]] std::uint16_t local_port_of(int socket);
 
 /// The TCP ports on which this process listens.

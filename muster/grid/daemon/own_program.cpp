@@ -27,7 +27,7 @@ namespace {
 
 constexpr const char* successor_variable = "MUSTER_IS_SUCCESSOR";
 constexpr const char* trial_variable = "MUSTER_IS_ON_TRIAL";
-/// For a program on trial: the ports on which its parent listens, with spaces between them.
+/// Tells a trial run the ports on which its parent listens, separated by spaces.
 constexpr const char* ports_variable = "MUSTER_PARENT_PORTS";
 constexpr const char* certificate_variable = "MUSTER_PARENT_CERTIFICATE_IS_UNUSABLE";
 constexpr std::chrono::seconds trial_time_max{20};
@@ -45,14 +45,15 @@ error execution_failure(const std::filesystem::path& path) {
           fmt::format("cannot execute '{}': {}", path.string(), std::generic_category().message(errno))};
 }
 
-/// The thread that takes the signals is the one that asks.
+/// Whether SIGTERM or SIGINT is pending. `ask` runs on the thread that handles signals, so it must poll for them.
 bool is_stop_pending() {
   sigset_t pending;
   ::sigpending(&pending);
   return ::sigismember(&pending, SIGTERM) == 1 || ::sigismember(&pending, SIGINT) == 1;
 }
 
-/// Nothing if the writer has not closed the pipe in time, or this process is to stop.
+/// Reads the pipe to its end, and returns the last line. Returns nullopt at the deadline, or if a stop signal is
+/// pending.
 std::optional<std::string> read_last_line(int pipe, instant deadline) {
   std::string text;
   for (std::array<char, 4096> piece{};;) {
@@ -131,9 +132,10 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
 }
 
 error own_program::replace(passed_sockets sockets) const {
-  // Ice does not mark its sockets to be closed.
+  // Ice does not set close-on-exec on its sockets.
   for (const int fd : own_file_descriptors()) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
-  // The successor starts with the first limit of open files, and needs the numbers below it.
+  // The new program starts with the original limit of open files. Move the sockets to higher descriptors, so that the
+  // low ones are free for it.
   sockets.keep_open(static_cast<int>(std::min<rlim_t>(open_files_.rlim_cur, FD_SETSIZE)));
   std::fflush(nullptr);
   std::error_code ignored;

@@ -14,7 +14,8 @@
 
 namespace muster::os {
 
-/// How this process was started, so that it can replace itself with the program that is installed there later.
+/// Lets a daemon reload by replacing itself with the binary that is now installed at its path. Records the path,
+/// arguments, environment and working directory with which the process was started.
 class own_program {
  public:
   /// Call it before the process starts a thread, or changes its directory or its limits.
@@ -22,25 +23,27 @@ class own_program {
 
   /// Whether `replace` has started this program.
   [[nodiscard]] bool is_successor() const noexcept { return is_successor_; }
-  /// Whether `ask` has started this program with `question::configuration`. Call it before the constructor.
+  /// Whether this is a *trial run*, which `ask` starts to check the configuration before a reload. Call it before the
+  /// constructor.
   [[nodiscard]] static bool is_on_trial();
   /// Whether `replace` or `ask` has started this program. Call it before the constructor.
   [[nodiscard]] static bool has_predecessor();
 
-  /// On trial: the TCP ports on which the asking process listens. A process of release 0.4.0 does not say.
+  /// In a trial run: the TCP ports on which the parent listens. Unset if the parent is release 0.4.0.
   [[nodiscard]] static std::optional<std::set<std::uint16_t>> ports_of_parent();
 
-  /// On trial: whether the asking process has an unusable certificate. A process before release 0.8.0 does not say.
+  /// In a trial run: whether the parent's certificate is unusable. Unset if the parent is older than release 0.8.0.
   [[nodiscard]] static std::optional<bool> has_parent_unusable_certificate();
 
   enum class question : std::uint8_t {
     version,
-    configuration,  ///< it gets this process's arguments, and must only check whether it could start
+    configuration,  ///< the child gets this process's arguments, and only checks whether it could start
   };
   /// Runs the installed program, and returns the last line of its standard output and error. Fails if it cannot be
   /// executed, or has not ended after 20 s.
   [[nodiscard]] result<std::string> ask(question asked, bool has_unusable_certificate = false) const;
-  /// Returns only if it fails. The process keeps its id, its children, its standard streams and its blocked signals.
+  /// Replaces this program with the installed one, and returns only on failure. The process keeps its id, its children,
+  /// its standard streams and its blocked signals.
   [[nodiscard]] error replace(passed_sockets sockets) const;
 
  private:

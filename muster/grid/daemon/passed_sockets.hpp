@@ -11,8 +11,8 @@
 
 namespace muster::os {
 
-/// The sockets that a process leaves open for the program that replaces it. Meanwhile the kernel holds what arrives.
-/// One thread may use it at a time.
+/// The sockets that a process keeps open across `exec`, for the program that replaces it. During the reload, the kernel
+/// queues incoming connections and data. Not thread-safe.
 class passed_sockets {
  public:
   /// The sockets that the previous program has left open. Call it before the process opens any.

@@ -12,10 +12,10 @@
 
 namespace muster::os {
 
-/// Says in the log that a port turns callers away, at most every ten seconds. One thread may use it at a time.
+/// Logs that a port has reached a limit, at most every ten seconds. Not thread-safe.
 class full_port_log {
  public:
-  /// `port` is the property that has opened it. `log` may be null.
+  /// `port` is the name of the property that configures the port. `log` may be null.
   explicit full_port_log(std::string port = {}, event_log* log = nullptr) : port_{std::move(port)}, log_{log} {}
 
   void write(std::string_view reason);
@@ -34,7 +34,7 @@ class port_budget {
  public:
   static constexpr std::size_t usual_bytes_max = std::size_t{128} << 20U;
 
-  /// What one connection holds.
+  /// The part of the budget that one connection holds.
   class share {
    public:
     /// `evict` must drop the request and free its memory. It must not destroy a share.
@@ -43,7 +43,7 @@ class port_budget {
     share& operator=(const share&) = delete;
     ~share();
 
-    /// If it grows, it may evict any share of the budget, also this one.
+    /// Sets the size of this share. An increase may evict any share of the budget, including this one.
     void hold(std::size_t bytes);
 
    private:

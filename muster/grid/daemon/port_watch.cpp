@@ -18,9 +18,9 @@
 namespace muster::os {
 namespace {
 
-constexpr duration look_interval_min = std::chrono::milliseconds{500};
-/// With thousands of connections the looks become rarer, so that they take at most this part of a processor.
-constexpr int look_share_divisor = 50;
+constexpr duration poll_interval_min = std::chrono::milliseconds{500};
+/// With thousands of connections, polling slows down so that it takes at most 1/50 of a CPU.
+constexpr int poll_share_divisor = 50;
 
 std::uint64_t socket_number_of(int fd) {
   struct stat status {};
@@ -28,7 +28,7 @@ std::uint64_t socket_number_of(int fd) {
 }
 
 void break_socket(int fd, std::uint64_t socket_number) {
-  // Ice may close the socket and use its descriptor again at any time, but not that of a copy.
+  // Work on a duplicate, because Ice may close `fd` and reuse that number at any time.
   const file_descriptor copy{::fcntl(fd, F_DUPFD_CLOEXEC, 0)};
   if (socket_number_of(copy.get()) == socket_number) ::shutdown(copy.get(), SHUT_RDWR);
 }
@@ -41,13 +41,13 @@ struct port_watch::connection {
 
   port_budget::share share;
   bool is_seen{true};
-  std::uint64_t bytes_read{0};      ///< at the last look
-  std::uint64_t bytes_sent{0};      ///< likewise
-  std::uint64_t bytes_answered{0};  ///< `bytes_read` at the look before the last answer
+  std::uint64_t bytes_read{0};      ///< at the last poll
+  std::uint64_t bytes_sent{0};      ///< at the last poll
+  std::uint64_t bytes_answered{0};  ///< `bytes_read` at the poll before the last reply
 };
 
 port_watch::port_watch(event_log& log) : log_{log} {
-  strand_.post([this] { look(); });
+  strand_.post([this] { poll_sockets(); });
 }
 
 void port_watch::add(std::string property, std::uint16_t port) {
@@ -56,7 +56,7 @@ void port_watch::add(std::string property, std::uint16_t port) {
   });
 }
 
-void port_watch::look() {
+void port_watch::poll_sockets() {
   const auto began_at = strand_.now();
   for (const int fd : own_file_descriptors()) {
     if (const auto budget = budgets_.find(local_port_of(fd)); budget != budgets_.end()) examine(fd, budget->second);
@@ -64,7 +64,7 @@ void port_watch::look() {
   std::erase_if(connections_, [](const auto& entry) { return !std::exchange(entry.second->is_seen, false); });
   for (const auto& [number, one] : connections_) one->share.hold(one->bytes_read - one->bytes_answered);
   const auto now = strand_.now();
-  strand_.at(now + std::max(look_interval_min, (now - began_at) * look_share_divisor), [this] { look(); });
+  strand_.at(now + std::max(poll_interval_min, (now - began_at) * poll_share_divisor), [this] { poll_sockets(); });
 }
 
 void port_watch::examine(int fd, const std::shared_ptr<port_budget>& budget) {
@@ -72,7 +72,7 @@ void port_watch::examine(int fd, const std::shared_ptr<port_budget>& budget) {
   socklen_t size = sizeof counters;
   int unread_bytes = 0;
   if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &counters, &size) != 0 || ::ioctl(fd, FIONREAD, &unread_bytes) != 0) {
-    return;  // a listening socket has no unread bytes to ask for
+    return;  // FIONREAD fails for a listening socket
   }
   const auto number = socket_number_of(fd);
   auto& one = connections_[number];

@@ -10,10 +10,10 @@
 
 namespace muster::os {
 
-/// Gives a `port_budget` to ports that Ice serves. Ice limits the size of one request, but neither the number of
-/// connections nor what they hold together, and it does not show them. So this class asks the kernel about the
-/// process's sockets twice a second. What a connection has delivered since just before its last answer counts as
-/// unfinished. Any thread may call it.
+/// Enforces a `port_budget` on the ports that Ice serves. Ice limits the size of one request, but neither the number of
+/// connections nor their total memory, and it does not expose them. So this class polls the kernel's counters for the
+/// process's sockets twice a second. All bytes that a connection has received since the poll before its last reply
+/// count as unfinished requests. Thread-safe.
 class port_watch {
  public:
   explicit port_watch(event_log& log);
@@ -23,12 +23,12 @@ class port_watch {
  private:
   struct connection;
 
-  void look();
+  void poll_sockets();
   void examine(int fd, const std::shared_ptr<port_budget>& budget);
 
   event_log& log_;
   std::map<std::uint16_t, std::shared_ptr<port_budget>> budgets_;
-  std::map<std::uint64_t, std::shared_ptr<connection>> connections_;  ///< by the kernel's number for the socket
+  std::map<std::uint64_t, std::shared_ptr<connection>> connections_;  ///< by the socket's inode number
   strand strand_{{.name = "port watch"}};
 };
 

@@ -38,7 +38,8 @@ struct revocation_gate::state {
     trust::credential certificate;
   };
 
-  /// A revoked machine calls each second, so each name is logged once a minute. The caller holds the mutex.
+  /// Limits the log to one line a minute for each name, because a revoked machine retries every second. The caller
+  /// holds the mutex.
   [[nodiscard]] bool is_line_due(const std::string& name) {
     auto& next = next_line_at[name];
     if (now() < next) return false;
@@ -68,7 +69,7 @@ struct revocation_gate::state {
 
 namespace {
 
-// The context, and each connection that is watched, has one of these in its extra data.
+// Stored in OpenSSL's `ex_data` of the context, and of each watched connection.
 using gate_pointer = std::shared_ptr<revocation_gate::state>;
 
 void release_gate(void* owner, void* stored, CRYPTO_EX_DATA*, int, long, void*) {
@@ -104,7 +105,8 @@ int verify_unless_revoked(X509_STORE_CTX* chain, void* /*argument*/) {
   return 0;
 }
 
-/// It checks again, because a resumed session is not verified, and a revocation may have come since.
+/// Starts watching a connection, and checks its certificate again. OpenSSL does not verify a resumed session, and the
+/// certificate may have been revoked since it was verified.
 void watch_after_handshake(const SSL* connection) {
   const auto* certificate = SSL_get0_peer_certificate(connection);
   if (certificate == nullptr) return;
@@ -118,12 +120,12 @@ void watch_after_handshake(const SSL* connection) {
   if (gate->refuses(peer)) ::shutdown(peer.socket, SHUT_RDWR);
 }
 
-/// Ice reports the alert only as an "SSL protocol error".
+/// Handles a peer's alert that this machine's certificate is revoked. Ice reports it only as an "SSL protocol error".
 void note_own_refusal(const SSL& connection) {
-  constexpr std::chrono::seconds refusal_memory{15};  // a daemon calls again sooner
+  constexpr std::chrono::seconds refusal_memory{15};  // longer than a daemon's retry interval
   auto& gate = *gate_of(connection);
   const std::lock_guard lock{gate.mutex};
-  // Anybody can send an alert, so only that of a server counts.
+  // Any peer can send an alert, so believe it only if the peer's certificate has the role `server`.
   const auto peer = gate.connections.find(&connection);
   if (peer != gate.connections.end() && peer->second.certificate.is_server) gate.refused_until = now() + refusal_memory;
   if (!gate.is_line_due("")) return;

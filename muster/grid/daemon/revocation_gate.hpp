@@ -17,7 +17,8 @@ class revocation_gate {
   /// nothing.
   revocation_gate(ssl_ctx_st* context, event_log& log);
 
-  /// When it returns, the connections with these certificates can send nothing more, and new ones are refused.
+  /// Replaces the list of revocations. Once this returns, connections with a revoked certificate can send nothing more,
+  /// and new ones are rejected.
   void set(const trust::revocations& list) const;
   /// Whether a server has refused this machine's own certificate as revoked within the last seconds.
   [[nodiscard]] bool is_refused() const;

@@ -9,7 +9,7 @@ namespace muster::os {
 
 /// Reports that the daemon has started and answers requests. `systemctl status` shows the given text.
 void notify_ready(std::string_view status);
-/// Changes only the text.
+/// Updates the text that `systemctl status` shows.
 void notify_status(std::string_view status);
 void notify_stopping();
 

@@ -4,8 +4,8 @@
 
 namespace muster::os {
 
-/// Bounds the time for which a process that ends waits for peers that read nothing. Once this object has lived for two
-/// seconds, it breaks each TCP connection of the process that has unacknowledged bytes.
+/// Keeps peers that have stopped reading from delaying this process's exit. Starting two seconds after its
+/// construction, it shuts down each TCP connection of the process that has unacknowledged bytes.
 class stalled_peers {
  public:
   stalled_peers();

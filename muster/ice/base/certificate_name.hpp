@@ -33,14 +33,14 @@ namespace muster::ice {
 /// there is no CN. Honours escapes and quotes, so "CN=" inside the value of another attribute is not taken for the CN.
 [[nodiscard]] std::string common_name_of(const std::string& distinguished_name);
 
-/// All values of one attribute of such a name. `type` is in lower case, such as "ou".
+/// All values of one attribute of a distinguished name. `type` is in lower case, such as "ou".
 [[nodiscard]] std::vector<std::string> attribute_values_of(const std::string& distinguished_name,
                                                            std::string_view type);
 
 /// Whether `Muster.Tls.RequireRoles` is set.
 [[nodiscard]] bool requires_roles(const Ice::Communicator& communicator);
 
-/// A replica needs the role `server` as an OU of its certificate. A node needs that, or `agent`.
+/// A replica's certificate needs the role (OU) `server`. A node's needs `server` or `agent`.
 enum class peer_kind : std::uint8_t { node, replica };
 
 /// Checks that the peer's certificate is verified, has a role for that kind of peer, and has `claimed_name` as its CN.

@@ -69,7 +69,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   struct dial {
     cluster::dial_plan plan;
     std::string reason{};              ///< for the log: the first failure
-    std::optional<error> rejection{};  ///< of either side's certificate
+    std::optional<error> rejection{};  ///< set if either side has rejected the other's certificate
   };
 
   void connect();

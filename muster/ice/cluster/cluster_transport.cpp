@@ -38,7 +38,8 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
   }
 }
 
-/// Ice accepts the connections itself, so this is the first chance to end one before it shows the certificate.
+/// Aborts a TLS handshake if this node must appear absent. Ice accepts connections itself, so the client hello is the
+/// first chance to do that, and it comes before this node sends its certificate.
 int answer_client_hello(SSL* /*connection*/, int* alert, void* context) {
   *alert = SSL_AD_INTERNAL_ERROR;
   return static_cast<link_context*>(context)->must_appear_absent() ? SSL_CLIENT_HELLO_ERROR : SSL_CLIENT_HELLO_SUCCESS;

@@ -35,7 +35,7 @@ class cluster_transport final : public net::counting_transport {
   ~cluster_transport() override;
 
   [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override;
-  /// Instead of `start`: the transport only sends, and reports its failures to `receiver`.
+  /// Use this instead of `start` for a transport that only sends. It reports its failures to `receiver`.
   void start_without_listening(std::shared_ptr<cluster::transport_receiver> receiver);
   /// Returns immediately. The destructor waits for the connections to close.
   void stop() override;

@@ -2,7 +2,7 @@
 
 #include "muster/net/link_context.hpp"
 
-/// The names of release 0.1.0.
+/// Aliases for programs that were written for release 0.1.0.
 namespace muster::ice {
 
 using net::link_context;

@@ -51,7 +51,7 @@ class websocket_detour final : public cluster::transport {
 
  private:
   transport& transport_for(const std::string& address) const {
-    // Addresses are canonical, so this needs no parser.
+    // Addresses are in canonical form, so a text search is enough.
     if (!net::is_websocket(address) && address.find(":ws") == std::string::npos) return *own_;
     const std::lock_guard lock{mutex_};
     if (auto receiver = std::move(receiver_)) {

@@ -5,7 +5,7 @@
 
 namespace muster::os {
 
-/// 256 random bits behind the prefix `muster_`, by which scanners of secrets can find it.
+/// Makes a token of 256 random bits. Its prefix `muster_` lets secret scanners recognise it.
 [[nodiscard]] std::string make_bearer_token();
 /// SHA-256, as `sha256sum` prints it. A token cannot be guessed, so its hash needs no salt.
 [[nodiscard]] std::string hash_of_token(std::string_view token);

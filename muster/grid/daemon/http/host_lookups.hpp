@@ -12,8 +12,9 @@
 
 namespace muster::os {
 
-/// Resolves many names at once, each on a thread of its own and only once at a time. So a name whose server is dead
-/// does not delay other names. One thread uses this object. The destructor waits for no lookup.
+/// Resolves host names concurrently, with one thread for each name, so that a dead name server does not delay other
+/// names. Concurrent requests for the same name share one lookup. Not thread-safe. The destructor does not wait for
+/// running lookups.
 class host_lookups {
  public:
   using addresses = result<std::vector<std::string>>;

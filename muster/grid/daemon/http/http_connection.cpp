@@ -20,7 +20,8 @@ constexpr std::size_t body_read_bytes = std::size_t{32} << 10U;  // Beast throws
 constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
 constexpr std::size_t backlog_events_max = 256;
 constexpr std::size_t small_response_bytes = std::size_t{32} << 10U;
-/// A successor cannot take over a connection with TLS. A busy client uses it once more, and learns that it closes.
+/// How long an idle TLS connection stays open during a reload. The new program cannot take over such a connection. A
+/// busy client sends one more request in this time, and the response tells it that the connection closes.
 constexpr std::chrono::milliseconds last_request_wait{250};
 
 /// The value of the header `Date` (RFC 9110, section 5.6.7). It is formatted once a second.
@@ -33,8 +34,9 @@ const std::string& current_http_date() {
   return text;
 }
 
-/// Turns a target such as `http://host/path` into a path, and a `Host` that replaces the header (RFC 9112, section
-/// 3.2.2). Leaves other targets alone. Returns false if the host is missing or comes with a login.
+/// Splits an absolute target such as `http://host/path`: the path becomes the target, and the host replaces the `Host`
+/// header (RFC 9112, section 3.2.2). Leaves other targets alone. Returns false if the host is missing or has a `user@`
+/// prefix.
 bool take_authority(http_request& request) {
   auto& target = request.target;
   const auto scheme_end = target.starts_with('/') ? target.npos : target.find("://");
@@ -147,7 +149,7 @@ void http_connection::watch_client() {
         if (self->phase_ != phase::waiting) return;
         char next = 0;
         const auto size = ::recv(self->socket_.plain().native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
-        // A client of TLS announces its end with a record.
+        // A TLS client sends an alert before it closes, so with TLS any incoming data counts as a close.
         if (size < 0 ? errno != EAGAIN : size == 0 || self->pool_.tls) self->close();
       });
 }
@@ -177,7 +179,8 @@ void http_connection::parse() {
   if (phase_ == phase::header && parsed_bytes_ > pool_.options.header_bytes_max) failure = http::error::header_limit;
   if (failure && failure != http::error::need_more) return refuse(failure);
   if (!is_complete()) {
-    if (input_.size() > pool_.options.header_bytes_max) return refuse(http::error::header_limit);  // of a chunk
+    // The unparsed input may also be an oversized chunk header.
+    if (input_.size() > pool_.options.header_bytes_max) return refuse(http::error::header_limit);
     if (phase_ == phase::body) body_share_.hold(parser_->get().body().size() + body_read_bytes);
     return read_more();
   }
@@ -231,10 +234,10 @@ void http_connection::hand_over_header() {
   if (header.count(http::field::host) > 1 || !take_authority(request)) {
     return respond(http_error(400, errc::invalid_argument, "a request must name one host, without a login"));
   }
-  // A proxy might see the end of such a body elsewhere (RFC 9112, sections 6.1 and 6.3).
+  // Reject other transfer codings: a proxy might disagree on where the body ends (RFC 9112, sections 6.1 and 6.3).
   if (header.count(http::field::transfer_encoding) != 0 &&
       in_lower_case(request.header("transfer-encoding")) != "chunked") {
-    phase_ = phase::body;  // so the connection closes
+    phase_ = phase::body;  // makes `respond` close the connection
     const unsigned status = parser_->chunked() ? 501 : 400;
     return respond(http_error(status, errc::invalid_argument, "the only transfer coding is chunked"));
   }
@@ -281,7 +284,7 @@ void http_connection::respond(http_response response) {
     if (++pool_.senders_of_body[body.get()] == 1) pool_.unsent_bytes += body->size();
     large_body_ = body;
   }
-  // After a body that was not read, the next request cannot be found.
+  // If the request's body was not read, the start of the next request is unknown, so the connection must close.
   keeps_open_ =
       phase_ == phase::waiting && parser_->is_done() && parser_->keep_alive() && !(pool_.handed_over && pool_.tls);
   if (std::exchange(phase_, phase::responding) == phase::body) release_input();
@@ -297,7 +300,7 @@ void http_connection::release_body() {
 
 void http_connection::send_event(std::shared_ptr<const std::string> event) {
   if (phase_ == phase::waiting) {
-    // The header keeps nginx from collecting the events.
+    // `X-Accel-Buffering` keeps nginx from buffering the events.
     const http_response start{200, "text/event-stream", /*body=*/{}, {{"X-Accel-Buffering", "no"}}};
     const bool is_head = parser_->get().method() == http::verb::head;
     phase_ = is_head ? phase::responding : phase::streaming;

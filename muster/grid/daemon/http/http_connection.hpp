@@ -19,14 +19,14 @@
 namespace muster::os {
 
 [[nodiscard]] http_response http_error(unsigned status, errc code, std::string_view message);
-/// The status line and the header. A stream has no length.
+/// Formats the status line and the header fields. `length` is unset for a stream of events.
 [[nodiscard]] std::string head_of(const http_response& response, bool keeps_open, std::optional<std::size_t> length);
 
-/// One connection. It reads a request, waits for its answer, and repeats that while both sides keep it open. Only the
-/// server's thread uses it. Internal to this folder.
+/// Serves one HTTP connection. It reads a request, waits for the response and writes it, for as long as both sides keep
+/// the connection open. Only the server's thread uses it. Internal to this directory.
 class http_connection : public std::enable_shared_from_this<http_connection> {
  public:
-  /// What the connections of a server share.
+  /// The state that all connections of a server share.
   struct pool {
     http_options options;
     std::function<void(http_connection&, http_request)> on_request;
@@ -35,14 +35,16 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
     std::shared_ptr<port_budget> budget{std::make_shared<port_budget>(options.log, options.unfinished_bytes_max)};
     std::vector<char> discarded_input = std::vector<char>(std::size_t{32} << 10U);
     std::size_t unsent_bytes{0};
-    std::map<const std::string*, std::size_t> senders_of_body{};  ///< a shared body counts once
-    /// Set once the server hands over. A connection without TLS leaves its socket here when it awaits a request.
+    /// How many connections are sending each large body. A shared body counts only once in `unsent_bytes`.
+    std::map<const std::string*, std::size_t> senders_of_body{};
+    /// The sockets to pass to the new program; set once a reload has begun. A connection without TLS adds its socket as
+    /// soon as it is idle.
     std::optional<std::vector<file_descriptor>> handed_over{};
   };
 
   http_connection(http_socket::tcp::socket socket, pool& owner);
 
-  /// The first header must have come within `timeout`.
+  /// Starts reading. Closes the connection unless the first request's header arrives within `timeout`.
   void start(std::chrono::milliseconds timeout);
   void begin_hand_over();
   /// Whether the last response is written, and the connection only waits for the client to close it.
@@ -67,7 +69,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
     [[nodiscard]] std::size_t size() const noexcept { return head.size() + (body ? body->size() : 0); }
   };
 
-  /// Wraps the next step, which is not taken after a failure or `close`.
+  /// Returns a completion handler that runs `step`, unless the transfer has failed or the connection is closed.
   [[nodiscard]] http_socket::transfer_done then(std::function<void(std::size_t)> step);
   void close_after(std::chrono::milliseconds timeout, std::size_t transfer_bytes = 0);
   void clear_timeout() { deadline_ = time_point::max(); }
@@ -94,7 +96,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
 
   pool& pool_;
   http_socket socket_;
-  boost::asio::steady_timer timer_;  ///< may be earlier than `deadline_`, so that a request need not set it
+  boost::asio::steady_timer timer_;  ///< may fire before `deadline_`, which saves resetting it for each request
   time_point deadline_{time_point::max()};
   std::string address_;
   bool is_from_loopback_{false};
@@ -104,12 +106,13 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   std::function<void(std::string)> use_body_;
   port_budget::share body_share_;
   std::size_t parsed_bytes_{0};
-  bool is_reading_{false};  ///< into `input_`; that outlasts the request if the budget evicts it
+  /// A read into `input_` is pending. It stays pending even if the budget evicts the request.
+  bool is_reading_{false};
   bool keeps_open_{false};
   bool has_had_request_{false};
   std::list<piece> output_;  ///< the first is being written
   std::size_t output_bytes_{0};
-  std::shared_ptr<const std::string> large_body_;  ///< while it counts in `pool::unsent_bytes`
+  std::shared_ptr<const std::string> large_body_;  ///< the body being sent, if it counts in `pool::unsent_bytes`
 };
 
 }  // namespace muster::os

@@ -13,8 +13,9 @@ namespace muster::os {
 struct http_request {
   std::string method;  ///< HEAD arrives as GET, and the server leaves the response's body out
   std::string target;
-  std::map<std::string, std::string, std::less<>> headers;  ///< by names in lower case; commas join repeated ones
-  std::string address;                                      ///< of the client, without the port
+  /// The names are in lower case. The values of a repeated header are joined with commas.
+  std::map<std::string, std::string, std::less<>> headers;
+  std::string address;  ///< of the client, without the port
   bool is_from_loopback{false};
 
   /// Empty if the request has no such header.
@@ -29,7 +30,7 @@ struct http_response {
   std::string content_type;
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers{};
-  std::shared_ptr<const std::string> shared_body{};  ///< instead of `body`, if many responses have the same
+  std::shared_ptr<const std::string> shared_body{};  ///< replaces `body` if many responses share one
 };
 
 /// One request whose header has arrived. Any thread may use it, also after the server has ended; no function blocks.
@@ -42,8 +43,8 @@ class http_exchange {
   virtual ~http_exchange() = default;
 
   [[nodiscard]] virtual const http_request& request() const noexcept = 0;
-  /// A body is read only on demand, so a stranger's takes no memory. `use` runs on the server's thread. If the body is
-  /// malformed or too large, the server answers instead.
+  /// Reads the request's body, and passes it to `use` on the server's thread. Bodies are read only on demand, so that
+  /// an unauthorised request takes no memory. If the body is malformed or too large, the server itself responds.
   virtual void read_body(std::function<void(std::string)> use) = 0;
   /// Call it before a long wait. The server then closes the connection as soon as the client does.
   virtual void watch_client() = 0;

@@ -178,7 +178,7 @@ class http_server::loop {
   }
 
  private:
-  /// Returns false if there is no listening socket for the endpoint.
+  /// Takes over the inherited sockets for the endpoint. Returns false if there is no listening socket among them.
   bool adopt(passed_sockets& inherited, const tcp::endpoint& endpoint) {
     auto listener = inherited.take_bound(SOCK_STREAM, endpoint.data(), endpoint.size());
     if (!listener) return false;
@@ -191,7 +191,8 @@ class http_server::loop {
     return true;
   }
 
-  /// It first waits, because a connection may have been accepted and not yet started.
+  /// Polls until all requests are answered or `deadline` has passed, and then stops the server. Even the first check is
+  /// delayed, because a connection may have been accepted and not yet started.
   void await_connections(std::chrono::steady_clock::time_point deadline, std::promise<void>& finished) {
     retry_timer_.expires_after(std::chrono::milliseconds{2});
     retry_timer_.async_wait([this, deadline, &finished](error_code) {
@@ -267,7 +268,7 @@ class http_server::loop {
   const http_service service_;
   std::uint16_t port_{0};
   asio::io_context context_{1};
-  /// During a hand-over the thread may have nothing else to wait for.
+  /// Keeps the thread running during a hand-over, when it may have no pending I/O.
   std::optional<asio::executor_work_guard<asio::io_context::executor_type>> keeps_running_;
   tcp::acceptor acceptor_{context_};
   asio::steady_timer retry_timer_{context_};

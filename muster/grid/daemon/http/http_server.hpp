@@ -30,22 +30,23 @@ struct http_options {
   std::uint16_t port{};  ///< 0 means any free port
   /// If set, the server speaks TLS with a copy of this context's certificate, chain and key.
   ssl_ctx_st* certificate{nullptr};
-  passed_sockets* inherited{nullptr};  ///< the server takes those with its address when it starts
+  passed_sockets* inherited{nullptr};  ///< sockets from before a reload; the server adopts those for its address
   full_port_log log{};
-  /// The server also leaves a quarter of the process's hard limit of open files to others.
+  /// The server lowers this limit to three quarters of the process's hard limit of open files, if that is less.
   std::size_t connections_max{16'384};
   std::size_t header_bytes_max{8192};
   std::size_t body_bytes_max{std::size_t{16} << 20U};
   std::size_t unfinished_bytes_max{port_budget::usual_bytes_max};  ///< of all bodies that are being read
-  /// The events that may wait behind the one that a stream is writing. A slower reader is dropped.
+  /// The total size of the events that may be queued behind the one being written. A slower reader is disconnected.
   std::size_t backlog_bytes_max{std::size_t{4} << 20U};
   /// While the unsent responses of all connections exceed this, a large one is replaced by 503.
   std::size_t unsent_bytes_max{std::size_t{256} << 20U};
   /// The time limit for reading the first header of a connection, for reading a body, and for writing a response or an
   /// event. The last three get one more second for each 256 KiB.
   std::chrono::milliseconds request_timeout{5'000};
-  /// The time limit for awaiting and reading each later request. It is above the 90 s of Go's clients, and no usual
-  /// interval of renewals, because a request that meets the closing of its connection fails.
+  /// The time limit for awaiting and reading each later request. A request fails if the server closes the connection
+  /// just as it is sent. So this value exceeds the idle timeout of Go's clients (90 s), and differs from the usual
+  /// intervals of TTL renewals.
   std::chrono::milliseconds idle_timeout{110'000};
 };
 
@@ -69,7 +70,7 @@ class http_server {
   /// `invalid_argument` if the context lacks them, or if the server was started without TLS. Thread-safe.
   [[nodiscard]] result<void> replace_certificate(ssl_ctx_st* certificate);
 
-  /// Before a reload: begins no further request, and ends the streams.
+  /// Prepares for a reload: stops accepting connections and requests, and closes the event streams.
   void begin_hand_over();
   /// Waits until the open requests are answered, or until `deadline`. Adds the listening socket and the idle
   /// connections without TLS to `out`.

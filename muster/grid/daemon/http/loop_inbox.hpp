@@ -9,7 +9,7 @@
 
 namespace muster::os {
 
-/// Takes work to the server's thread, for as long as there is one.
+/// Lets other threads post work to the server's thread. Work that is posted after `close` is dropped.
 class loop_inbox {
  public:
   explicit loop_inbox(boost::asio::io_context& context) : context_{&context} {}

@@ -28,7 +28,8 @@ std::string authority_of(const std::string& host, std::uint16_t port) {
   return fmt::format("{}:{}", is_version_6 ? "[" + host + "]" : host, port);
 }
 
-/// Writes an address such as `127.1` in full, as libcurl would. Both must agree on what is a name.
+/// Expands a short IPv4 address such as `127.1`, as libcurl would. This code and libcurl must agree on whether a host
+/// is a name or an address.
 std::string with_full_address(const std::string& host) {
   in_addr address{};
   std::array<char, INET_ADDRSTRLEN> text{};
@@ -37,13 +38,14 @@ std::string with_full_address(const std::string& host) {
 }
 
 /// Why this process cannot open a socket, if the reason is a lack of resources.
-std::optional<std::string> lack_behind(int errno_value) {
-  const bool is_lack =
+std::optional<std::string> resource_error_of(int errno_value) {
+  const bool is_exhausted =
       errno_value == EMFILE || errno_value == ENFILE || errno_value == ENOBUFS || errno_value == ENOMEM;
-  return is_lack ? std::optional{system_message(errno_value)} : std::nullopt;
+  return is_exhausted ? std::optional{system_message(errno_value)} : std::nullopt;
 }
 
-/// The system's authorities. They take megabytes and many milliseconds, so they are loaded on demand, and only once.
+/// Holds the system's CA certificates. Loading them takes megabytes and many milliseconds, so it happens on demand, and
+/// only once.
 class system_authorities {
  public:
   static CURLcode attach(CURL* /*easy*/, void* context, void* self) {
@@ -52,7 +54,7 @@ class system_authorities {
       store.reset(X509_STORE_new());
       if (!store) return CURLE_OUT_OF_MEMORY;
       X509_STORE_set_default_paths(store.get());
-      X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN);  // an authority is trusted without its root
+      X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN);  // trust an intermediate CA without its root
     }
     const auto is_set = SSL_CTX_ctrl(static_cast<SSL_CTX*>(context), SSL_CTRL_SET_VERIFY_CERT_STORE, 1, store.get());
     return is_set == 1 ? CURLE_OK : CURLE_OUT_OF_MEMORY;
@@ -62,7 +64,7 @@ class system_authorities {
   std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store_{nullptr, &X509_STORE_free};
 };
 
-/// One check. The timer of its timeout owns it.
+/// One running check. The callback of its timeout keeps this object alive.
 class check_attempt : public std::enable_shared_from_this<check_attempt> {
  public:
   check_attempt(curl::event_loop& loop, system_authorities& authorities, port_check check,
@@ -80,12 +82,13 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   static constexpr std::size_t header_bytes_max = 128 * 1024;
   static constexpr std::size_t body_bytes_max = 1024 * 1024;
 
-  /// The resolver does not tell whether it has failed for a lack of files.
+  /// Reports a failed DNS lookup. The resolver does not say whether it ran out of file descriptors, so this function
+  /// tries to open a socket.
   void fail_lookup(const error& cause) {
     if (const file_descriptor trial{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)}; !trial) {
-      lack_ = lack_behind(errno);
+      resource_error_ = resource_error_of(errno);
     }
-    if (cause.code == errc::limit_exceeded) lack_ = cause.message;
+    if (cause.code == errc::limit_exceeded) resource_error_ = cause.message;
     finish(cause.message);
   }
 
@@ -99,7 +102,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     if (has_other_name) divert_to(authority, transfer);
     transfer.set_addresses(addresses);
     transfer.set(CURLOPT_PRIVATE, &on_end_);
-    // A check shows whether the server accepts connections, and must not use one that another check's guard allowed.
+    // Never reuse a connection. A check must show that the server accepts new ones, and must pass its own `may_call`.
     transfer.set(CURLOPT_FRESH_CONNECT, 1L);
     transfer.set(CURLOPT_FORBID_REUSE, 1L);
     transfer.set(CURLOPT_OPENSOCKETFUNCTION, &check_attempt::open_socket);
@@ -113,7 +116,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     transfer.start(deadline_ - now());
   }
 
-  /// Lets the URL's host count only for TLS.
+  /// Connects to `authority` instead of the URL's host, which then serves only as the TLS server name.
   void divert_to(const std::string& authority, curl::transfer& transfer) {
     diversion_.reset(curl_slist_append(nullptr, ("::" + authority).c_str()));
     transfer.set(CURLOPT_CONNECT_TO, diversion_.get());
@@ -143,7 +146,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     for (const std::string_view line : check_.headers) {
       const auto colon = line.find(':');
       const auto name = line.substr(0, colon);
-      // libcurl knows the length. A given one would be wrong once a redirect has dropped the body.
+      // libcurl sets Content-Length itself. A configured value would be wrong once a redirect has dropped the body.
       if (colon == std::string_view::npos || in_lower_case(name) == "content-length") continue;
       transfer.add_header(name, trim(line.substr(colon + 1), " \t"));
     }
@@ -153,7 +156,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     transfer.set(CURLOPT_WRITEDATA, this);
   }
 
-  /// The guard sees the very address that libcurl connects to. After a refusal, libcurl tries the host's next address.
+  /// Applies `may_call` to the exact address that libcurl is about to connect to. If that address is rejected, libcurl
+  /// tries the host's next one.
   static curl_socket_t open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
     auto& attempt = *static_cast<check_attempt*>(self);
     if (attempt.check_.may_call) {
@@ -168,7 +172,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     }
     attempt.has_allowed_address_ = true;
     const auto socket = curl::open_socket(*address);
-    if (socket == CURL_SOCKET_BAD && !attempt.lack_) attempt.lack_ = lack_behind(errno);
+    if (socket == CURL_SOCKET_BAD && !attempt.resource_error_) attempt.resource_error_ = resource_error_of(errno);
     return socket;
   }
 
@@ -195,8 +199,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     if (check_.wanted_body_bytes == 0) report(answer_);
   }
 
-  /// Goes on after the report. Closing a socket with unread bytes would reset the connection, which the server may log
-  /// at every check.
+  /// Receives the body, and keeps reading after the result has been reported. Closing a socket with unread bytes would
+  /// reset the connection, which the server may log at every check.
   static std::size_t take_body(char* bytes, std::size_t /*one*/, std::size_t size, void* self) {
     auto& attempt = *static_cast<check_attempt*>(self);
     auto& body = attempt.answer_.body;
@@ -234,13 +238,13 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     if (const auto done = std::exchange(done_, nullptr)) done(outcome);
   }
 
-  /// A complete header counts, however the rest ends. This may destroy the object, so libcurl's callbacks must not
-  /// call it.
+  /// Reports the response if its header is complete, and otherwise `failure`. This may destroy the object, so libcurl's
+  /// callbacks must not call it.
   void finish(const std::string& failure) {
     const auto self = shared_from_this();
     report(answer_.status != 0 ? result<port_answer>{answer_}
-                               : fail(lack_ ? errc::limit_exceeded : errc::unavailable, "{}: {}",
-                                      authority_of(check_.host, check_.port), lack_.value_or(failure)));
+                               : fail(resource_error_ ? errc::limit_exceeded : errc::unavailable, "{}: {}",
+                                      authority_of(check_.host, check_.port), resource_error_.value_or(failure)));
     loop_.cancel(timer_);
   }
 
@@ -252,10 +256,10 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   std::function<void(const result<port_answer>&)> done_;  ///< empty once it has been called
   curl::event_loop::end_handler on_end_{[this](CURLcode code) { handle_end(code); }};
   curl::event_loop::timer timer_{};
-  std::string refusal_;  ///< the guard's last
+  std::string refusal_;  ///< the last error from `may_call`
   bool has_allowed_address_{false};
-  std::optional<std::string> lack_;  ///< what this process has lacked
-  port_answer answer_;               ///< its status is 0 until the final response's header is complete
+  std::optional<std::string> resource_error_;  ///< set if this process has run out of file descriptors or memory
+  port_answer answer_;                         ///< its status is 0 until the final response's header is complete
   std::size_t header_bytes_{0};
   std::size_t body_bytes_{0};
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> diversion_{nullptr, &curl_slist_free_all};

@@ -126,7 +126,7 @@ class registry_metrics {
   void set_slave(const std::string& name, std::uint64_t lag_changes, bool is_active);
   void remove_slave(const std::string& name);
 
-  /// By the value of their label, which is a literal.
+  /// Counts by label value. The keys must be string literals.
   using counts = std::map<std::string_view, std::uint64_t>;
   void set_problems_and_servers(counts problems_by_kind, counts servers_by_state);
 
@@ -135,7 +135,7 @@ class registry_metrics {
     std::string node;
     std::string application;
     std::uint64_t restarts{0};
-    std::optional<std::uint64_t> memory_bytes{};  ///< nothing unless it runs and is measured
+    std::optional<std::uint64_t> memory_bytes{};  ///< unset unless the server is running and has been measured
     double processor_seconds{0};
   };
   void set_server_figures(std::vector<server_figures> figures);
@@ -158,7 +158,7 @@ class registry_metrics {
   // does not delay locate requests.
   mutable std::mutex slaves_mutex_;
   std::map<std::string, slave> slaves_;
-  grid_counts grid_;  ///< under the same lock
+  grid_counts grid_;  ///< guarded by `slaves_mutex_`
 };
 
 /// The response to `GET /metrics`, in Prometheus' exposition format 0.0.4.

@@ -9,23 +9,23 @@
 
 namespace muster::config {
 
-/// What makes a node an agent.
+/// The additional settings of a node that runs as an agent.
 struct agent_settings {
   std::string address{};
   std::map<std::string, std::string> meta{};
   http_settings http{};
   std::optional<http_settings> https{};
-  std::string anonymous_right{};  ///< of callers on other machines
-  bool requires_token{false};     ///< also of callers on this machine
+  std::string anonymous_right{};  ///< the access level of callers on other machines that have no token
+  bool requires_token{false};     ///< even callers on this machine need a token
   service_settings services{};
   std::string definitions_directory{};      ///< may be empty
-  bool runs_scripts{false};                 ///< the files there may define checks that run one
-  std::chrono::seconds output_kept_time{};  ///< of removed programs; 0: for ever
+  bool runs_scripts{false};                 ///< service definition files may define script checks
+  std::chrono::seconds output_kept_time{};  ///< how long a removed program's output is kept; 0: for ever
 
   friend bool operator==(const agent_settings&, const agent_settings&) = default;
 };
 
-/// Where programs on its machine reach the agent.
+/// The URL at which programs on the same machine reach the agent.
 [[nodiscard]] std::string local_url_of(const agent_settings& agent);
 
 /// Returns nothing unless Muster.Agent.Http.Endpoint is set.

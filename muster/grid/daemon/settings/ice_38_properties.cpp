@@ -56,7 +56,7 @@ class ice_38_translator {
     translate_closing(incoming, has_sessions ? close_off : close_on_idle);
   }
 
-  /// Ice opens such an adapter itself, so this works only with fixed ports.
+  /// Translates `PublishedHost` for an adapter that Ice opens itself. This works only if the adapter has fixed ports.
   void translate_published_host(const std::string& adapter) {
     const auto name = adapter + ".PublishedHost";
     const auto endpoints = parse_endpoints(value_of(given_, adapter + ".Endpoints"));
@@ -73,7 +73,7 @@ class ice_38_translator {
   [[nodiscard]] const std::set<std::string>& warnings() const noexcept { return warnings_; }
 
  private:
-  /// The most specific one comes first.
+  /// Prefixes of property names, the most specific first.
   using prefixes = std::vector<std::string>;
   struct scope {
     prefixes sources;
@@ -84,11 +84,13 @@ class ice_38_translator {
     std::int64_t value;  ///< 0 stands for "off" and "never"
   };
 
-  /// `without_check` is the value of ACM.Close that aborts nothing.
+  /// Translates EnableIdleCheck and InactivityTimeout to ACM.Close. `without_check` is the value to use if only the
+  /// idle check is off.
   void translate_closing(const scope& where, int without_check) {
     const auto check = read(where, "EnableIdleCheck");
     const bool lacks_check = check && check->value == 0;
-    // Ice 3.7 has one timeout for silent and for unused connections, so it can only turn the second one off.
+    // Ice 3.7 has one timeout for both silent and unused connections. So InactivityTimeout can be translated only if it
+    // turns off the closing of unused ones.
     const auto inactivity = find(where.sources, "InactivityTimeout");
     if (parse_integer(value_of(given_, inactivity)).value_or(1) <= 0) {
       write(*read(where, "InactivityTimeout"), where.targets, "Close", lacks_check ? close_off : close_on_invocation);
@@ -113,7 +115,7 @@ class ice_38_translator {
     return std::nullopt;
   }
 
-  /// Returns false if an explicit setting has another value.
+  /// Sets the Ice 3.7 property. Warns and returns false instead if the operator has set it to another value.
   bool write(const setting& source, const prefixes& targets, const char* suffix, std::int64_t value) {
     const auto winner = find(targets, suffix);
     if (!winner.empty() && parse_integer(given_.at(winner)) != value) {

@@ -5,7 +5,7 @@
 
 namespace muster::config {
 
-/// Where a machine is, as far as the nearest instance depends on it. Any part may be empty.
+/// A machine's location, which is used to find the nearest instance. Any field may be empty.
 struct machine_position {
   std::string name{};
   std::string address{};
@@ -14,7 +14,7 @@ struct machine_position {
   friend bool operator==(const machine_position&, const machine_position&) = default;
 };
 
-/// A machine's zone is a part of its metadata, so it passes through every release.
+/// Returns a machine's zone. The zone is stored as metadata, so that older releases pass it on too.
 [[nodiscard]] inline std::string zone_in(const std::map<std::string, std::string>& meta) {
   const auto found = meta.find("zone");
   return found != meta.end() ? found->second : "";

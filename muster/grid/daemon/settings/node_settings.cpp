@@ -75,7 +75,7 @@ result<node_settings> read_node_values(const property_map& properties) {
   auto agent = read_agent_settings(properties);
   if (!agent) return fail(agent.error());
   out.agent = *std::move(agent);
-  // Any other folder may hold files of other programs.
+  // Delete old output only in the agent's own directory, because any other may hold files of other programs.
   const auto own_output = out.data_directory.substr(0, out.data_directory.rfind('/') + 1) + "output";
   if (out.agent && out.output_directory != own_output) out.agent->output_kept_time = {};
   return out;

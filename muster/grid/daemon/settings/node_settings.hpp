@@ -22,15 +22,15 @@ struct node_trace_settings {
   friend bool operator==(const node_trace_settings&, const node_trace_settings&) = default;
 };
 
-/// All settings of a node, validated and with the defaults filled in. Paths are as configured, so they may be relative.
-/// What the machine's owner grants to programs.
+/// The rights that the machine's owner grants to deployed programs.
 struct program_rights {
   std::string default_user{};
-  std::string environment_folder{};  ///< any program may get its variables from a file there
+  std::string environment_folder{};  ///< any program may use an environment file in this directory
 
   friend bool operator==(const program_rights&, const program_rights&) = default;
 };
 
+/// All settings of a node, validated and with the defaults filled in. Paths are as configured, so they may be relative.
 struct node_settings {
   std::string name;
   std::string instance_name;

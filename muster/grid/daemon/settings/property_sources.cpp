@@ -106,7 +106,7 @@ bool is_int32(std::string_view value) {
   return number && std::in_range<std::int32_t>(*number);
 }
 
-/// For the properties of adapters that `translate_ice_38` has left.
+/// Returns why an Ice 3.8 adapter property that `translate_ice_38` has left has no effect; empty if it has one.
 std::string untranslated_reason(const property_map& properties, std::string_view name) {
   const auto* spec = find_property(name);
   if (spec == nullptr || spec->support_level != support::supported) return {};

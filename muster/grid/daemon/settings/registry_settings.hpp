@@ -44,7 +44,7 @@ struct session_settings {
   std::chrono::seconds replica_session_timeout{};
   std::size_t sessions_max{};
   bool filters_clients{};         ///< make Glacier2 routers limit the objects that a client session may call
-  bool filters_administrators{};  ///< the same for administrative sessions
+  bool filters_administrators{};  ///< like `filters_clients`, for administrative sessions
   std::size_t observer_queue_max{};
   std::chrono::milliseconds observer_timeout{};
   friend bool operator==(const session_settings&, const session_settings&) = default;
@@ -124,7 +124,7 @@ struct http_settings {
   std::uint16_t port{};
   bool uses_tls{};
   std::vector<std::string> host_names{};  ///< further names under which clients call /api/
-  std::string url{};                      ///< under which browsers reach this server, if not at its endpoint
+  std::string url{};                      ///< the URL for browsers, if it differs from the endpoint
   friend bool operator==(const http_settings&, const http_settings&) = default;
 };
 
@@ -132,8 +132,8 @@ struct http_settings {
 struct access_settings {
   std::string token_file;
   std::string anonymous_right;
-  std::string first_token_file{};  ///< gets an administrator's token while the database has no token
-  std::string authority_file{};    ///< IceSSL.CAs, which commands on this machine are told
+  std::string first_token_file{};  ///< if the database has no token, a new admin token is written here
+  std::string authority_file{};    ///< the path of IceSSL.CAs, which is passed on to commands on this machine
   friend bool operator==(const access_settings&, const access_settings&) = default;
 };
 
@@ -177,7 +177,7 @@ struct registry_settings {
   std::string user_accounts;                ///< a file that maps the users in descriptors to OS accounts; may be empty
   std::string default_templates;            ///< an XML file; may be empty
   bool require_replica_certificate_name{};  ///< the common name in a replica's certificate must be the replica's name
-  bool require_node_certificate_name{};     ///< the same for nodes
+  bool require_node_certificate_name{};     ///< the common name in a node's certificate must be the node's name
   bool server_endpoints_require_role{};
   trace_settings trace;
   locator_settings locator;
@@ -188,14 +188,14 @@ struct registry_settings {
   log_settings log;
   start_options start;
   service_settings services{};
-  std::vector<std::string> master_names{};  ///< whose certificates may claim the role
+  std::vector<std::string> master_names{};  ///< with RequireReplicaCertCN: the replicas that may act as master
   arbiter::options arbiter{};
   std::string first_role{};    ///< `master`, `slave`, or empty if the name decides
   bool requires_roles{false};  ///< a peer's certificate must be made for its role
   bool accepts_deployments{true};
   std::string icegrid_locator{};  ///< empty unless the grid is moving from IceGrid
 
-  /// What the configuration says. `published_state::role` is the current role.
+  /// Whether the replica is configured as the master. `published_state::role` is its current role.
   [[nodiscard]] bool is_master() const {
     return first_role.empty() ? replica_name == master_replica_name : first_role == "master";
   }

@@ -6,7 +6,7 @@
 namespace muster::config {
 namespace {
 
-/// Returns whether the list has `keyword`.
+/// Appends the networks that `property` lists to `networks`. Returns whether the list also contains `keyword`.
 result<bool> read_networks(value_reader& reader, std::string_view property, std::string_view keyword,
                            std::vector<ip_network>& networks) {
   bool has_keyword = false;
@@ -37,8 +37,9 @@ void add_networks(std::vector<ip_network>& networks, std::initializer_list<std::
   for (const auto network : added) networks.push_back(parse_ip_network(network).value());
 }
 
-/// Tailscale and some clouds use the space of RFC 6598 as a private network, but elsewhere it has a provider's other
-/// customers. So it counts only for a machine whose own address is in it.
+/// Adds the private address ranges. Tailscale and some clouds use 100.64.0.0/10 (RFC 6598) as a private network, but
+/// elsewhere it is shared with the provider's other customers. So that range is added only if it contains
+/// `own_address`.
 void add_private_networks(std::vector<ip_network>& networks, std::string_view own_address) {
   add_networks(networks, {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"});
   const auto shared_space = parse_ip_network("100.64.0.0/10").value();

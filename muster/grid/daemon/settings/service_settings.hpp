@@ -30,18 +30,19 @@ struct service_settings {
   std::chrono::seconds adapter_check_interval{};  ///< zero: dynamic adapters are not checked
   std::chrono::seconds adapter_remove_after{};    ///< zero: never
   dns_settings dns{};
-  bool is_exclusive{false};  ///< nothing that registers itself joins a service that a deployment defines
+  bool is_exclusive{false};  ///< keep self-registered instances out of the services that applications deploy
   bool accepts_agents{false};
   std::chrono::seconds agent_remove_after{600};  ///< how long a silent agent stays listed
-  bool pauses_removal{true};  ///< while most checks are silent; an agent is too close to its checks to doubt them
-  std::chrono::seconds agent_forget_after{3600};  ///< how long a lost agent is a problem
-  machine_position position{};                    ///< of an agent
+  /// Pause the removal of instances while most checks get no answer. Off in an agent, whose checks are local.
+  bool pauses_removal{true};
+  std::chrono::seconds agent_forget_after{3600};  ///< how long a lost agent is reported as a problem
+  machine_position position{};                    ///< set only for an agent
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };
 
 [[nodiscard]] result<service_settings> read_service_settings(value_reader& reader);
-/// The same from the properties of an agent.
+/// Like `read_service_settings`, but reads an agent's properties.
 [[nodiscard]] result<service_settings> read_agent_service_settings(value_reader& reader);
 
 }  // namespace muster::config

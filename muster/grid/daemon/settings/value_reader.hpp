@@ -19,7 +19,7 @@ class value_reader {
  public:
   explicit value_reader(const property_map& properties) : properties_{properties} {}
 
-  /// The words of a value, which commas or spaces separate.
+  /// Splits the property's value at commas and spaces.
   [[nodiscard]] std::vector<std::string> list(std::string_view name);
   [[nodiscard]] std::string text(std::string_view name);
   [[nodiscard]] bool boolean(std::string_view name) { return number(name) > 0; }

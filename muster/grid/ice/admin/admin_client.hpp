@@ -31,15 +31,16 @@ class admin_client {
   /// Whether a change restarts servers. With Muster's registry, a change fails unless each connected node confirms that
   /// the application's servers match the descriptor.
   enum class restarts {
-    allowed,  ///< also a server that runs with other properties than it was started with
+    allowed,  ///< also restarts a server whose properties were changed while it was running
     avoided,  ///< a server gets changed properties while it runs; IceGrid's registry restarts it
     refused,
   };
-  /// What a sync does if the master drives a rollout of the application.
+  /// Whether a sync may end a rollout of the application that is in progress.
   enum class running_rollout { spared, ended };
 
-  /// The value of `request_context::wait`. A call that waits has no timeout, nor has one that continues a rollout.
-  /// Another thread should meanwhile `call` the registry: a failure there ends the session and all its calls.
+  /// The value of `request_context::wait`. A call has no timeout if it waits for servers or continues a rollout. To
+  /// detect a dead registry, another thread should use `call` meanwhile: if that fails, it ends the session and all
+  /// pending calls.
   using waiting = std::optional<std::string>;
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
@@ -73,7 +74,7 @@ class admin_client {
                                   const std::string& rollout_id = {}) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
-  /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
+  /// Sends an API request through the session. Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
 
  private:

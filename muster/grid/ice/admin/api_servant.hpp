@@ -12,25 +12,26 @@ namespace muster::ice {
 
 inline constexpr const char* api_facet = "Muster.Api";
 
-/// Leads to `api::handle`, and must not block.
-using api_door = std::function<void(const registry::requester&, api::request, const api::responder&)>;
+/// Passes a request to `api::handle`. Must not block.
+using api_handler = std::function<void(const registry::requester&, api::request, const api::responder&)>;
 
 /// Passes the requests of one administrative session to the routes.
 class api_servant final : public Muster::Api {
  public:
-  api_servant(api_door door, registry::requester session) : door_{std::move(door)}, session_{std::move(session)} {}
+  api_servant(api_handler handler, registry::requester session)
+      : handler_{std::move(handler)}, session_{std::move(session)} {}
 
   void callAsync(std::string method, std::string target, std::string body,
                  std::function<void(int, const std::string&)> response, std::function<void(std::exception_ptr)>,
                  const Ice::Current&) override {
-    door_(session_, {std::move(method), std::move(target), std::move(body)},
-          [response = std::move(response)](const api::response& answer) {
-            response(static_cast<int>(answer.status), answer.body);
-          });
+    handler_(session_, {std::move(method), std::move(target), std::move(body)},
+             [response = std::move(response)](const api::response& answer) {
+               response(static_cast<int>(answer.status), answer.body);
+             });
   }
 
  private:
-  const api_door door_;
+  const api_handler handler_;
   const registry::requester session_;
 };
 

@@ -139,7 +139,8 @@ result<server_states> read_server_states(const admin_client& client) {
         }
       }
     };
-    // A stock node that stops disables its `always` servers, while it waits for its slowest one.
+    // A stock node that is shutting down disables its `always` servers while it waits for the slowest to stop. So the
+    // states on a node with a deactivating server are unreliable.
     const auto ask_state = [&](const std::string& id) {
       const auto state = admin.getServerState(id);
       if (state == IceGrid::ServerState::Active) running.insert(id);
@@ -150,7 +151,8 @@ result<server_states> read_server_states(const admin_client& client) {
       if (!admin.isServerEnabled(id)) disabled.insert(id);
     });
     if (!disabled.empty()) ask_each(ask_state);
-    ask_each([](const std::string&) {});  // the servers before the one that has raised the doubt
+    // Also mark as unknown the servers that were read before their node became doubtful.
+    ask_each([](const std::string&) {});
     std::erase_if(disabled, [&](const std::string& id) { return unknown.contains(id); });
     server_states out;
     out.disabled.assign(disabled.begin(), disabled.end());

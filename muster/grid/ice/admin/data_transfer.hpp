@@ -18,7 +18,7 @@ namespace muster::ice {
 
 struct server_states {
   std::vector<std::string> disabled;
-  std::vector<std::string> unknown;  ///< their nodes do not answer
+  std::vector<std::string> unknown;  ///< servers whose nodes do not answer or may be shutting down
   std::vector<std::string> running;
 };
 

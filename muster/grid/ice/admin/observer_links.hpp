@@ -16,7 +16,7 @@ using by_topic = std::array<T, observation::topic_count>;
 [[nodiscard]] registry::observer_registry::links link_observers(
     const session_host& host, const by_topic<std::shared_ptr<Ice::ObjectPrx>>& observers);
 
-/// Does the same for `setObserversByIdentity`. The observers are called over the connection `current.con`.
+/// Wraps each observer passed to `setObserversByIdentity`. The observers are called over the connection `current.con`.
 [[nodiscard]] registry::observer_registry::links link_observers(const session_host& host,
                                                                 const by_topic<Ice::Identity>& observers,
                                                                 const Ice::Current& current);

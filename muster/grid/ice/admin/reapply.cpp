@@ -54,10 +54,10 @@ class change_applier {
               [&](const catalog::sync_application& entry) { admin_->syncApplication(*entry.descriptor); },
               [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
               [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); },
-              // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
+              // Skip the steps of a rollout. A successful one ends with a `sync_application`, which has its result.
               [](const catalog::set_rollout&) {}, [](const catalog::record_rollout&) {},
               [](const catalog::remove_rollout&) {},
-              // The new master finds out about health by itself.
+              // Skip health reports: the new master runs the checks itself.
               [](const catalog::change_services&) {}, [](const catalog::put_token&) {},
               [](const catalog::remove_token&) {}},
           change);

@@ -59,7 +59,7 @@ void registry_servant::createAdminSessionAsync(std::string user, std::string pas
   if (token == nullptr || token->content.right != "admin") {
     return on_failed(to_permission_denied("the password must be a token with the right 'admin'"));
   }
-  // The caller can claim any user name, so the session gets the token's.
+  // Use the token's name as the session's user, because the caller can claim any user name.
   host_->open({kind, token->content.name, adapter_, /*owner=*/{current.con, /*certificate=*/{}}}, std::move(on_opened),
               std::move(on_failed));
 }

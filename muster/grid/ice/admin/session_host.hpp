@@ -64,7 +64,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   /// `settings().sessions.session_timeout`, or zero if there is none.
   [[nodiscard]] duration session_timeout() const;
   /// Gives administrative sessions the `api_facet`. Call it before the object adapters take requests.
-  void offer_api(api_door door) { api_ = std::move(door); }
+  void offer_api(api_handler handler) { api_ = std::move(handler); }
 
  private:
   struct session_objects;
@@ -86,7 +86,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   const std::shared_ptr<Ice::LocatorPrx> locator_;
   event_log& log_;
   const std::shared_ptr<connection_watch> watch_;
-  api_door api_;
+  api_handler api_;
 };
 
 }  // namespace muster::ice

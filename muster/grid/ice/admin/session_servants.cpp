@@ -105,7 +105,7 @@ void client_session_servant::destroyAsync(done response, exception_callback exce
   host_->sessions().destroy(session_.id, [self = shared_from_this(), reply](const result<void>& outcome) {
     if (!outcome) return reply(outcome);
     self->host_->service().allocation_service().await_end(self->session_.id, [self, reply] {
-      // A router that cannot be reached is usually ending its own session, so that is no failure.
+      // Ignore a failed filter update: an unreachable router is usually ending its own session.
       self->routed_ ? self->routed_->update_filters([reply](const result<void>&) { reply({}); }) : reply({});
     });
   });

@@ -120,7 +120,8 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
 
   setter.set_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
   if (locator.uses_discovery_plugin) {
-    // The plug-in connects without `peer_connector`. A host's real address usually precedes those of its bridges.
+    // The plug-in does not use `peer_connector`, so it tries addresses one by one. Keep their order, because a host's
+    // real address usually precedes those of its bridge interfaces.
     setter.set_default("Ice.Default.EndpointSelection", "Ordered");
     setter.set_default("Ice.Override.ConnectTimeout", "4000");
   }

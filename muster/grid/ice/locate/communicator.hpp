@@ -24,7 +24,7 @@ namespace muster::ice {
 /// refuses the properties, the error gives the reason in one line.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::registry_settings& settings,
                                                              const config::property_map& properties, event_log& log);
-/// Makes a node daemon's communicator in the same way.
+/// Makes a node daemon's communicator. Plug-ins, logging and errors are as for a registry.
 [[nodiscard]] result<Ice::CommunicatorPtr> make_communicator(const config::node_settings& settings,
                                                              const config::property_map& properties, event_log& log);
 

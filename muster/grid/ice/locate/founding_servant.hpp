@@ -10,8 +10,8 @@
 
 namespace muster::ice {
 
-/// The locator of an empty replica that waits to found a grid. It leads other replicas to this one's internal
-/// endpoints, so that they learn that it is empty. It has no data, so it refuses all other requests with one sentence.
+/// Serves as the locator of an empty replica that waits to bootstrap a grid. It tells other replicas this replica's
+/// internal endpoints, so that they can learn that it is empty. It rejects all other requests, because it has no data.
 class founding_servant final : public Ice::Locator {
  public:
   /// `replica` is `<instance>/MusterReplica`, which the `internal` adapter serves.

@@ -11,7 +11,7 @@ namespace muster::ice {
 /// a refused certificate, `invalid_argument` if something else answers there, and otherwise `unavailable`.
 [[nodiscard]] error explain_unreachable(const std::exception_ptr& exception);
 
-/// For a locator that Ice cannot read, or that has no endpoint.
+/// The error for a locator proxy that Ice cannot parse, or that has no endpoint.
 [[nodiscard]] error explain_bad_locator(const std::string& text);
 
 }  // namespace muster::ice

@@ -52,7 +52,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
   registry::service& service_;
   metrics::registry_metrics& metrics_;
   event_log& log_;
-  const bool logs_registrations_;  ///< also the successful ones; `service` always logs refused ones
+  const bool logs_registrations_;  ///< log successful registrations; `service` always logs rejected ones
   const bool requires_roles_;
   const object_types types_{"::Ice::LocatorRegistry"};
 };

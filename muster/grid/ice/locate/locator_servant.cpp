@@ -187,7 +187,8 @@ locate_result locator_servant::find_again(const waiting_request& request, const 
 }
 
 void locator_servant::answer_after_activation(waiting_request request, locator::activation_candidates candidates) {
-  // Requests with the same id may share a search. Those of a filter may share one only if they have the same members.
+  // Requests with the same id share one activation. Filtered requests may share one only if their candidates are the
+  // same.
   auto id = request.preference.excludes_others ? fmt::format("{}\n{}", request.id, fmt::join(candidates.adapters, "\n"))
                                                : request.id;
   auto on_done = [this, request = std::move(request)](const deployment::request_outcome& outcome) {

@@ -23,7 +23,7 @@ struct locator_servant_options {
   std::uint64_t seed{};  ///< for random choices among the adapters of a replica group
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
   bool logs_unknown{false};
-  old_grid* icegrid{nullptr};  ///< set during a move
+  old_grid* icegrid{nullptr};  ///< set during a migration from IceGrid
 };
 
 /// Serves `<instance>/Locator` and `<instance>/Locator-<replica>` (`Ice::Locator` and `IceGrid::Locator`). This is the
@@ -49,25 +49,27 @@ class locator_servant final : public byte_servant {
     bytes reply;
   };
   using adapter_request = locator::request<std::string_view>;
-  /// Its callbacks can safely use `this`: Ice keeps an object adapter and its servants until every request is answered.
+  /// A request that is answered asynchronously. Its callbacks can safely capture the servant's `this`, because Ice
+  /// keeps an object adapter and its servants until every request is answered.
   struct waiting_request {
     std::string id;
     locator::encoding version{};
     Ice::Current current;
     std::shared_ptr<IceInternal::IncomingAsync> incoming;
     locator::member_preference preference{};
-    catalog::adapter_map in_icegrid{};  ///< these have not moved, and count as active
+    catalog::adapter_map in_icegrid{};  ///< adapters that are still active in IceGrid; they count as active here
   };
 
   [[nodiscard]] scratch& scratch_of_this_thread();
   [[nodiscard]] reply_kind find_object(byte_view params, bytes& reply);
-  /// Returns false if no filter applies to the request.
+  /// Runs the replica group's filters, and answers the request later. Returns false if no filter applies.
   [[nodiscard]] bool filter_members(IceInternal::Incoming& incoming, const adapter_request& request,
                                     const locator::view& view, const Ice::Current& current);
-  /// Returns false unless the request concerns a server that has not moved from IceGrid.
+  /// Asks IceGrid, and answers the request later. Returns false unless the request concerns a server that is still
+  /// there.
   [[nodiscard]] bool ask_icegrid(IceInternal::Incoming& incoming, const adapter_request& request,
                                  const locator::view& view, const Ice::Current& current);
-  /// For a request whose `preference` is complete.
+  /// Answers the request, after starting a server if necessary. `request.preference` must be final.
   void answer_or_activate(waiting_request request);
   [[nodiscard]] locator::locate_result find_again(const waiting_request& request, const locator::view& view);
   void answer_after_activation(waiting_request request, locator::activation_candidates candidates);

@@ -15,20 +15,21 @@ bool has_moved(const locator::view& view, const std::string& node) {
   return found != nullptr && found->presence != locator::node_presence::awaited;
 }
 
-/// For an adapter that has moved: whether it is more than a last resort.
+/// Whether a moved adapter is a good choice: it is active and healthy on a responsive node, or it can start soon.
 bool serves_well(const locator::activity& activity, const descriptor::adapter_entry& adapter) {
   if (activity.adapters.find(adapter.id) == nullptr) return starts_soon(activity.startability_of(adapter));
   return !activity.is_failing(adapter.id) &&
          activity.nodes.find(adapter.node)->presence == locator::node_presence::responsive;
 }
 
-/// Asks for as many adapters at once as are missing. IceGrid starts those that it is asked for.
+/// Carries out one call of `find_unmoved`. It asks IceGrid for only as many adapters at a time as are still needed,
+/// because IceGrid starts each adapter's server.
 class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
  public:
   struct member {
     std::string id;
     bool has_moved{false};
-    bool is_active{false};  ///< here; one that must first start may fail to
+    bool is_active{false};  ///< active in Muster; being startable is not enough, because the start may fail
   };
 
   unmoved_search(old_grid& icegrid, registry::service& service, std::vector<std::string> order,
@@ -67,7 +68,7 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
     const auto start = locator::begin_encapsulation(params, version_);
     locator::append_string(params, id);
     locator::end_encapsulation(params, start);
-    // IceGrid may wait a minute for a node that has stopped.
+    // Give up the call once the node has moved: IceGrid may wait a minute for its own node, which has stopped.
     const auto is_here = [&service = service_, id] {
       const auto state = service.current();
       const auto* adapter = state->view.state.find_deployed_adapter(id);
@@ -115,7 +116,7 @@ class peer_finder final : public Ice::Object {
       : servant_{std::move(servant)}, icegrid_{icegrid} {}
 
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
-    // The first call marks the start of the parameters, and the second returns there.
+    // The first `startOver` marks the start of the parameters, and the second rewinds to it.
     incoming.startOver();
     const Ice::Byte* first = nullptr;
     Ice::Int size = 0;
@@ -179,7 +180,7 @@ class registration_relay final : public Ice::BlobjectArrayAsync {
                       note_loss();
                       on_failure(failure);
                     };
-                    // The node may have moved, and only lack its session for a moment.
+                    // Try Muster too: the node may have moved, and only lost its session for a moment.
                     servant_->ice_invokeAsync(to_range(params), on_answer, on_own_failure, current);
                   });
   }

@@ -11,14 +11,14 @@
 #include "muster/grid/locator/view.hpp"
 #include "muster/grid/registry/service.hpp"
 
-/// What a replica does for the servers that are still IceGrid's, while a grid moves to Muster. A node has *not moved*
-/// unless it has reported to this replica.
+/// During a migration from IceGrid, a replica forwards lookups and registrations for the servers that still run there.
+/// A node, with its servers and adapters, has *moved* once it has reported to this replica. Until then it is *unmoved*.
 namespace muster::ice {
 
-/// The way to IceGrid's registry. Any thread may call it.
+/// The interface for calling IceGrid's registry. Thread-safe.
 class old_grid {
  public:
-  /// The context of each request has this key. A replica passes on no request that has it.
+  /// This context key marks each forwarded request. To prevent loops, a replica never forwards a request that has it.
   static constexpr const char* loop_guard = "_muster_move";
 
   struct request {
@@ -26,18 +26,18 @@ class old_grid {
     std::string operation;
     Ice::OperationMode mode{};
     bytes params;
-    std::function<bool()> is_obsolete{};  ///< once it is, the call ends without an answer
+    std::function<bool()> is_obsolete{};  ///< once this returns true, the call ends without an answer
   };
   struct answer {
     bool is_ok{false};  ///< otherwise `body` is a user exception
     bytes body;
-    bool is_stale{false};  ///< IceGrid is silent, and this is what it has answered before
+    bool is_stale{false};  ///< this is a cached answer, because IceGrid does not respond
   };
-  /// It is called once, and must not block. It gets nothing if IceGrid does not answer.
+  /// Called once, with nullopt if IceGrid does not answer. Must not block.
   using answer_done = std::function<void(const std::optional<answer>&)>;
   enum class patience : std::uint8_t {
-    brief,  ///< the caller has another answer
-    full,   ///< as long as IceGrid answers its pings
+    brief,  ///< wait only briefly, because the caller has an alternative
+    full,   ///< wait for as long as IceGrid answers pings
   };
 
   old_grid() = default;
@@ -46,13 +46,15 @@ class old_grid {
   virtual ~old_grid() = default;
 
   virtual void call(request asked, patience wait, answer_done done) = 0;
-  /// Runs `open` once this replica may take clients. It must not block.
+  /// Runs `open`, which must not block, once this replica may accept clients.
   virtual void when_reached(std::function<void()> open) = 0;
-  /// Neither grid has taken a registration of this stock server. `given` is IceGrid's answer, if there was one.
+  /// Records that neither IceGrid nor Muster has accepted a registration of this server. `given` is IceGrid's answer,
+  /// if there was one.
   virtual void note_lost_registration(std::string server, const std::optional<answer>& given) = 0;
 };
 
-/// If the adapter, or a member of the group, is on a node that has not moved: a view in which those can start.
+/// Returns a copy of `view` in which the unmoved adapters of `id`, an adapter or a replica group, count as startable.
+/// Returns nullopt if `id` has no unmoved adapter.
 [[nodiscard]] std::optional<locator::view> with_unmoved_startable(const locator::view& view, std::string_view id);
 
 struct unmoved_adapters {
@@ -61,15 +63,16 @@ struct unmoved_adapters {
   std::vector<std::string> order;
 };
 
-/// Goes through `order` until it has as many adapters as the answer for `id` needs, and asks IceGrid for those that
-/// have not moved.
+/// Collects adapters from `order` until there are enough to answer a lookup of `id`. Asks IceGrid for the endpoints of
+/// the unmoved ones.
 void find_unmoved(old_grid& icegrid, registry::service& service, std::string_view id, std::vector<std::string> order,
                   locator::encoding version, std::function<void(unmoved_adapters)> done);
 
 /// Wraps a `Locator` or a `Query`, so that IceGrid's own nodes and slaves find their master through it.
 [[nodiscard]] std::shared_ptr<Ice::Object> with_icegrid_peers(std::shared_ptr<Ice::Object> servant, old_grid& icegrid);
 
-/// Wraps a `LocatorRegistry`. It first offers IceGrid the registrations of servers that have not moved.
+/// Wraps a `LocatorRegistry`. A registration of an unmoved server goes to IceGrid first, and to `servant` if that
+/// fails.
 [[nodiscard]] std::shared_ptr<Ice::Object> with_icegrid_registrations(std::shared_ptr<Ice::BlobjectArrayAsync> servant,
                                                                       old_grid& icegrid, registry::service& service);
 

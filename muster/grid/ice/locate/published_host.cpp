@@ -26,7 +26,7 @@ void add_with_host(Ice::ObjectAdapter& adapter, const Ice::EndpointPtr& endpoint
   if (std::ranges::none_of(to, [&](const auto& other) { return *other == *copy; })) to.push_back(copy);
 }
 
-/// Null if there is none. It belongs to the plug-in.
+/// This process's TLS certificate, which the IceSSL plug-in owns; null if there is none.
 X509* certificate_of_plugin(const Ice::Communicator& communicator) {
   const auto plugins = communicator.getPluginManager();
   if (std::ranges::count(plugins->getPlugins(), "IceSSL") == 0) return nullptr;
@@ -43,12 +43,13 @@ void add_certified_name(Ice::ObjectAdapter& adapter, const std::string& host_nam
   for (const auto& endpoint : adapter.getPublishedEndpoints()) {
     const auto ip = ip_layer_of(endpoint);
     if (!ip || !endpoint->getInfo()->secure() || is_loopback_endpoint(endpoint)) continue;
-    // An operator who names an address may have no DNS.
+    // An operator who configures an IP address may have no DNS, so add the name only if names are checked.
     const bool is_named = std::ranges::any_of(listening, [&](const auto& one) { return *one == *endpoint; });
     const bool is_uncertified_address = X509_check_ip_asc(certificate, ip->host.c_str(), 0) == 0;
     if (!is_uncertified_address || (is_named && !checks_names)) continue;
     add_with_host(adapter, endpoint, host_name, published);
-    // Ice shares attempts to connect to one address, so a replica's attempt by address would spoil its attempt by name.
+    // Do not publish the address as well. Ice merges concurrent attempts to connect to one address, so a failed name
+    // check for the address would also fail the attempt by name.
     if (checks_names) std::erase(published, endpoint);
   }
   adapter.setPublishedEndpoints(published);

@@ -12,18 +12,19 @@ namespace muster::ice {
 namespace {
 
 // Entries of a request's context.
-constexpr auto referred_mark = "Muster.Referred";  ///< another replica has passed it on, so it goes no further
-constexpr auto own_copy_mark = "Muster.OwnCopy";   ///< this replica asks itself
+constexpr auto referred_mark = "Muster.Referred";  ///< forwarded by another replica; do not forward it again
+constexpr auto own_copy_mark = "Muster.OwnCopy";   ///< sent by this replica to itself; answer from local data
 
-/// A server may take longer to start. The client's retry then finds it.
+/// The timeout of a forwarded lookup. If a server takes longer to start, the client's retry finds it.
 constexpr duration referral_timeout = std::chrono::seconds{5};
-/// An encapsulation with a null proxy or an empty sequence has no more.
+/// The largest size of an encapsulation that holds only a null proxy or an empty sequence.
 constexpr std::size_t empty_reply_bytes_max = 8;
 
-/// One lookup at an outdated replica.
+/// Carries out one lookup at a stale replica.
 class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
  public:
-  /// `may_deny` is for the registry's own objects, which only tell what runs now.
+  /// `may_deny` allows the answer "not found". It is set for the registry's own objects, which depend only on what is
+  /// running now.
   referred_lookup(IceInternal::Incoming& incoming, Ice::Current current, byte_view params, bool may_deny)
       : current_{std::move(current)},
         params_{params.begin(), params.end()},
@@ -43,7 +44,7 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
     const auto self = shared_from_this();
     const auto on_answer = [self](bool is_ok, byte_range body) {
       const bool is_found = is_ok && to_view(body).size() > empty_reply_bytes_max;
-      is_found || self->may_deny_ ? self->answer(is_ok, body) : self->send_client_on();
+      is_found || self->may_deny_ ? self->answer(is_ok, body) : self->fail_and_disconnect();
     };
     invoke([this] { return current_.adapter->createDirectProxy(current_.id); }, own_copy_mark, on_answer,
            [self](const std::exception_ptr& failure) { self->pending_->completed(failure); });
@@ -78,8 +79,8 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
     pending_->completed();
   }
 
-  void send_client_on() {
-    // Ice sends the reply first. Its retry would use an open connection again.
+  void fail_and_disconnect() {
+    // Close the connection, or the client's retry would reuse it. Ice sends the reply before it closes.
     if (current_.con) current_.con->close(Ice::ConnectionClose::Gracefully);
     fail_dispatch(*pending_, {errc::unavailable,
                               "this replica is outdated, and cannot tell whether that exists; ask another one"});
@@ -99,7 +100,7 @@ class referring_servant final : public Ice::Object {
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
     const auto state = service_.current();
     if (!state->is_outdated || !is_lookup(current)) return servant_->_iceDispatch(incoming, current);
-    // The first call marks the start of the parameters, and the second returns there.
+    // The first `startOver` marks the start of the parameters, and the second rewinds to it.
     incoming.startOver();
     const Ice::Byte* first = nullptr;
     Ice::Int size = 0;

@@ -58,7 +58,8 @@ class filter_table {
   std::atomic<bool> is_empty_{true};
 };
 
-/// Runs users' code, which may throw, block, or never return. A *lane* delays no other lane. Any thread may call it.
+/// Runs users' filter code, which may throw, block, or never return. Jobs are queued in named *lanes*, and a blocked
+/// lane does not delay the others. Thread-safe.
 class filter_executor {
  public:
   struct job {
@@ -70,7 +71,7 @@ class filter_executor {
 
   virtual ~filter_executor() = default;
 
-  /// `lane` is the subject of the sentence that describes a failure.
+  /// Queues a job. `lane` also names the filter in error messages: "<lane> has failed: ...".
   virtual void run(const std::string& lane, job work) = 0;
   /// Fails the unfinished jobs, and all later ones.
   virtual void close() = 0;

@@ -121,7 +121,7 @@ void registry_host::publish_current_addresses() {
         continue;
       }
       adapter->refreshPublishedEndpoints();
-      (void)publish_host(*adapter, options_.host_name);  // only a `PublishedHost` can be invalid
+      (void)publish_host(*adapter, options_.host_name);  // cannot fail without a `PublishedHost`
     }
     service_->set_endpoints(endpoints());
   } catch (const Ice::Exception&) {

@@ -31,7 +31,7 @@ struct registry_host_options {
   /// Each user's account, from IceGrid.Registry.UserAccounts. If unset, no `RegistryUserAccountMapper` is served.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
   std::shared_ptr<registry_filters> filters;  ///< null if no plug-in can add any
-  old_grid* icegrid{nullptr};                 ///< set during a move; it must outlive the communicator
+  old_grid* icegrid{nullptr};                 ///< set during a migration from IceGrid; must outlive the communicator
 };
 
 /// The argument of the functions in `registry_host::callbacks::add_servants`. While they run, only the `internal`
@@ -58,8 +58,8 @@ struct servant_context {
 ///
 /// The internal adapter binds its port in `make` and takes requests after `start`. The adapters for clients, servers
 /// and session managers are made once the replica has data to answer from, which `registry::service` reports with
-/// `on_serving`, and during a move once it has reached IceGrid. Until then a client's connection is refused, and the
-/// client tries the next replica. Making adapters resolves names and binds ports, so it happens on the background
+/// `on_serving`, and during a migration once it has reached IceGrid. Until then a client's connection is refused, and
+/// the client tries the next replica. Making adapters resolves names and binds ports, so it happens on the background
 /// thread. While no replica has data, the client endpoints have only a `founding_servant`.
 class registry_host final : public registry::listener {
  public:

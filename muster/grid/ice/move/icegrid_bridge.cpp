@@ -66,7 +66,7 @@ void icegrid_bridge::note_refusal(std::string sentence) {
 
 void icegrid_bridge::call(request asked, patience wait, answer_done done) {
   const auto posted = strand_.try_post([this, asked = std::move(asked), wait, caller = done] {
-    const auto answer_to = asked.operation == "findAdapterById" ? with_memory(asked.params, caller) : caller;
+    const auto answer_to = asked.operation == "findAdapterById" ? with_cache(asked.params, caller) : caller;
     const auto now = strand_.now();
     if (is_muster_ || silent_since_ <= now - (wait == patience::brief ? brief_wait : bridge_silence_max)) {
       return answer_to(std::nullopt);
@@ -78,10 +78,10 @@ void icegrid_bridge::call(request asked, patience wait, answer_done done) {
   if (!posted) done(std::nullopt);
 }
 
-old_grid::answer_done icegrid_bridge::with_memory(const bytes& params, const answer_done& done) {
+old_grid::answer_done icegrid_bridge::with_cache(const bytes& params, const answer_done& done) {
   return [this, params, done](const std::optional<answer>& given) {
     if (given) last_answers_[params] = {.is_ok = given->is_ok, .body = given->body, .is_stale = true};
-    // If IceGrid is merely slow with this request, the server is probably down.
+    // Use the cache only if IceGrid is unreachable. If just this request is slow, the server is probably down.
     const auto known = last_answers_.find(params);
     const bool is_silent = silent_since_ <= strand_.now() - doubt_time;
     done(!given && is_silent && known != last_answers_.end() ? std::optional{known->second} : given);
@@ -92,7 +92,7 @@ void icegrid_bridge::send(std::uint64_t id, const request& asked) {
   const auto on_failure = [this, id, object = asked.object,
                            operation = asked.operation](const std::exception_ptr& failure) {
     if (failure) note_refusal(fmt::format("IceGrid has refused {}: {}", operation, to_text(failure)));
-    // Registrations have a port of their own, which says nothing about lookups.
+    // Registrations use a separate port, so their failure does not mean that lookups fail.
     if (object != "LocatorRegistry") {
       strand_.post([this] { silent_since_ = std::min(silent_since_, strand_.now() - doubt_time); });
     }
@@ -128,7 +128,7 @@ void icegrid_bridge::tick() {
   strand_.at(now + bridge_tick_interval, [this] { tick(); });
 }
 
-// Only Muster knows this object, so IceGrid's answer is the exception.
+// Looks up an object that only Muster has. So `ObjectNotFoundException` shows that IceGrid answers.
 void icegrid_bridge::ping() {
   silent_since_ = std::min(silent_since_, strand_.now());
   const auto note = [this](bool is_muster, const std::string& failure) {
@@ -162,12 +162,12 @@ void icegrid_bridge::note_ping(bool is_muster, const std::string& failure) {
     if (!std::exchange(is_pinging_registrations_, true)) ping_registrations();
   } else {
     takes_registrations_ = false;
-    refusal_.clear();  // calls to a registry that is away have not been refused
+    refusal_.clear();  // the calls failed because IceGrid is down, not because it rejected them
   }
   publish_trouble();
 }
 
-// This shows a refusal before the first server fails of it.
+// Pings IceGrid's port for registrations, so that a rejection is reported before it makes a server fail to start.
 void icegrid_bridge::ping_registrations() {
   const auto note = [this](const std::string& failure) {
     strand_.post([=, this] {

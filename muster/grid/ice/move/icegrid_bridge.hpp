@@ -17,8 +17,8 @@
 
 namespace muster::ice {
 
-/// Calls the registry of IceGrid from which this grid is moving, and pings it to tell a slow activation from silence.
-/// Any thread may call it. It must outlive the communicator.
+/// Calls IceGrid's registry during a migration. It also pings that registry, to distinguish a slow server activation
+/// from an outage. Thread-safe. It must outlive the communicator.
 class icegrid_bridge final : public old_grid {
  public:
   explicit icegrid_bridge(const std::shared_ptr<Ice::ObjectPrx>& locator);
@@ -27,9 +27,9 @@ class icegrid_bridge final : public old_grid {
   void when_reached(std::function<void()> open) override;
   void note_lost_registration(std::string server, const std::optional<answer>& given) override;
 
-  /// Makes `when_reached` wait until IceGrid has answered. Then `remember` runs first.
+  /// Makes `when_reached` wait for IceGrid's first answer. `remember` then runs before the waiting callbacks.
   void await_first_contact(std::function<void()> remember);
-  /// Empty while IceGrid answers, and refuses nothing.
+  /// Describes the current problem with IceGrid. Empty while IceGrid answers and rejects nothing.
   [[nodiscard]] std::string trouble() const { return *trouble_.load(); }
   /// Whether IceGrid's port for registrations has answered the last ping.
   [[nodiscard]] bool takes_registrations() const { return takes_registrations_; }
@@ -47,8 +47,9 @@ class icegrid_bridge final : public old_grid {
     std::function<bool()> is_obsolete;
   };
 
-  /// The servers of a silent IceGrid most likely run on, so its last answer for an adapter is better than none.
-  [[nodiscard]] answer_done with_memory(const bytes& params, const answer_done& done);
+  /// Wraps `done` to cache each answer, and to use the cached one while IceGrid's registry is unreachable. Its servers
+  /// are then most likely still running.
+  [[nodiscard]] answer_done with_cache(const bytes& params, const answer_done& done);
   void send(std::uint64_t id, const request& asked);
   void finish(std::uint64_t id, std::optional<answer> given);
   void tick();
@@ -63,17 +64,17 @@ class icegrid_bridge final : public old_grid {
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
   std::atomic<bool> takes_registrations_{false};
   actor_kernel::guarded<std::set<std::string>> unregistered_;
-  // These belong to `strand_`.
-  std::vector<std::function<void()>> on_first_contact_;  ///< empty unless that is awaited
+  // Only `strand_` uses the following members.
+  std::vector<std::function<void()>> on_first_contact_;  ///< empty unless the first contact is still awaited
   std::string ping_failure_;
   std::string registration_failure_;
-  std::string refusal_;  ///< of a single call
+  std::string refusal_;  ///< describes the last call that IceGrid has rejected
   instant refused_at_{};
   bool is_pinging_registrations_{false};
   std::map<std::uint64_t, open_call> calls_;
-  std::map<bytes, answer> last_answers_;  ///< only deployed adapters are asked for
+  std::map<bytes, answer> last_answers_;  ///< by parameters; bounded, since only deployed adapters are looked up
   std::uint64_t last_id_{0};
-  instant silent_since_{instant_never};  ///< the time of the first call that has failed, or ping that is open
+  instant silent_since_{instant_never};  ///< the time of the first failed call or unanswered ping
   bool is_pinging_{false};
   bool is_muster_{false};
   os::strand strand_{{.name = "icegrid bridge"}};

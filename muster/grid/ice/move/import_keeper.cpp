@@ -18,9 +18,11 @@ namespace {
 
 constexpr duration keeper_interval = std::chrono::milliseconds{100};
 constexpr duration read_interval_min = std::chrono::seconds{1};
-/// IceGrid spends at most a tenth of its time on these reads.
+/// The pause after a read is this many times the read's duration, so IceGrid spends at most a tenth of its time on
+/// them.
 constexpr int read_rest_factor = 10;
-/// If a node has had a server enabled for so long, an operator has enabled it, or the node has got it from a slave.
+/// Stop trying to disable a server once its node has reported it as enabled for this long. Either an operator has
+/// enabled it, or the node got the server from a slave.
 constexpr duration disabling_time_max = std::chrono::seconds{10};
 
 constexpr const char* not_read_yet = "IceGrid has not been read yet";
@@ -29,7 +31,7 @@ config::property_map login_properties(const config::property_map& properties) {
   config::property_map out{{"Ice.Default.Locator", config::value_of(properties, "Muster.Registry.IceGrid.Locator")},
                            {"IceGridAdmin.Username", config::value_of(properties, "Muster.Registry.IceGrid.Username")},
                            {"IceGridAdmin.Password", config::value_of(properties, "Muster.Registry.IceGrid.Password")},
-                           {"Ice.Plugin.IceSSL", "1"},  // a stored proxy may have such endpoints
+                           {"Ice.Plugin.IceSSL", "1"},  // a stored proxy may have TLS endpoints
                            {"Ice.MessageSizeMax", "262144"},
                            {"Ice.Override.ConnectTimeout", "2000"}};
   for (const auto& property : properties) {
@@ -45,8 +47,8 @@ std::optional<dynamic_entry> entry_in(const entry_map& entries, const std::strin
   return found != entries.end() ? std::optional{found->second} : std::nullopt;
 }
 
-/// Calls `repeat(key, before, after)` for each entry that has changed only in IceGrid. A change here is the later one,
-/// because the programs now call this grid.
+/// Calls `repeat(key, before, after)` for each entry that has changed only in IceGrid. If an entry has also changed in
+/// Muster, that change wins: it is the later one, because the programs now call Muster.
 template <typename Repeat>
 result<void> merge_entries(entry_map& last_read, const entry_map& now_read, const entry_map& own,
                            const Repeat& repeat) {
@@ -100,7 +102,7 @@ result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesyste
 import_keeper::~import_keeper() {
   is_stopping_ = true;
   reporter_.stop();
-  if (communicator_) communicator_->destroy();  // this ends a call that blocks
+  if (communicator_) communicator_->destroy();  // interrupts a blocking call of `follower_`
   follower_.stop();
 }
 
@@ -173,7 +175,7 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
   auto servers = read_server_states(*session_);
   if (!servers) return unread(servers.error());
   if (auto repaired = repair_servers(notes, *servers); !repaired) return repaired;
-  // A node that has stopped answers no more, and its servers stay as they were.
+  // Keep the last known state of the servers whose nodes no longer answer.
   std::erase_if(notes.disabled, [&](const auto& id) { return std::ranges::count(servers->unknown, id) == 0; });
   notes.disabled.insert(notes.disabled.end(), servers->disabled.begin(), servers->disabled.end());
   std::ranges::sort(notes.disabled);
@@ -215,7 +217,8 @@ result<void> import_keeper::repair_servers(const import_notes& notes, server_sta
     const auto* server = state->view.state.find_server(id);
     return server != nullptr && server->entry.server->activation == "always";
   };
-  // Any other server need not start again, so it is out of danger once it is enabled and could register.
+  // A server without the activation mode `always` may never start again. So it is no longer at risk once it is enabled
+  // and registrations work.
   std::erase_if(repairs_.endangered, [&](const std::string& id) {
     return !runs_always(id) && can_register && std::ranges::count(seen.disabled, id) == 0 &&
            std::ranges::count(seen.unknown, id) == 0;

@@ -18,11 +18,12 @@
 
 namespace muster::ice {
 
-/// Carries on an import from IceGrid at a running replica. It has the nodes disable what IceGrid had disabled. During a
-/// move it also reads IceGrid again and again, repeats what has changed there, and tells the replica what is wrong.
+/// Keeps the data that was imported from IceGrid up to date at a running replica. It makes the nodes disable the
+/// servers that were disabled in IceGrid. During a migration it also polls IceGrid, copies its changes, and reports
+/// problems to the replica.
 class import_keeper {
  public:
-  /// Null unless there is something to do. `bridge` is null unless the grid is moving. Call it before the service
+  /// Returns null if there is nothing to do. `bridge` is null except during a migration. Call it before the service
   /// starts.
   [[nodiscard]] static result<std::unique_ptr<import_keeper>> start(const std::filesystem::path& database_directory,
                                                                     const config::property_map& properties,
@@ -55,11 +56,11 @@ class import_keeper {
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
   Ice::CommunicatorPtr communicator_;
   std::string logged_trouble_;  ///< belongs to `reporter_`
-  // These belong to `follower_`, whose calls block.
+  // Only `follower_` uses these members. That strand makes blocking calls.
   std::optional<import_notes> notes_;
   server_repairs repairs_;
   std::optional<admin_client> session_;
-  std::map<std::string, instant> reported_since_;  ///< the disabled servers that a node calls enabled
+  std::map<std::string, instant> reported_since_;  ///< when a node first reported each disabled server as enabled
   instant next_read_at_{};
   os::strand follower_{{.name = "icegrid import"}};
   os::strand reporter_{{.name = "icegrid report"}};

@@ -27,10 +27,10 @@ struct dynamic_entries {
   friend bool operator==(const dynamic_entries&, const dynamic_entries&) = default;
 };
 
-/// What an import from a running IceGrid leaves beside the database, in the file `icegrid-import`.
+/// The state of an import from a running IceGrid. It is stored beside the database, in the file `icegrid-import`.
 struct import_notes {
-  std::vector<std::string> disabled{};  ///< servers whose nodes have not taken that over yet
-  dynamic_entries last_read{};          ///< from IceGrid
+  std::vector<std::string> disabled{};  ///< servers that are disabled in IceGrid, but not yet by Muster's nodes
+  dynamic_entries last_read{};          ///< the result of the last read of IceGrid
 
   /// Fails with `not_found` if there was no such import.
   [[nodiscard]] static result<import_notes> load(const std::filesystem::path& database_directory);
@@ -40,8 +40,9 @@ struct import_notes {
   friend bool operator==(const import_notes&, const import_notes&) = default;
 };
 
-/// This file exists from the moment a database is made for a move until its replica has first reached IceGrid. So a
-/// database that has served under a release without the file awaits nothing.
+/// A marker file that makes the replica wait for its first contact with IceGrid. It is created with the database for a
+/// migration, and removed at that contact. A database from an older release has no marker, so its replica does not
+/// wait.
 [[nodiscard]] inline os::state_file first_contact_file(const std::filesystem::path& database_directory) {
   return {database_directory / "icegrid-awaited"};
 }

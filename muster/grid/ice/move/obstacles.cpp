@@ -14,7 +14,7 @@ bool is_switched_on(const config::property_map& properties, std::string_view nam
   return config::parse_integer(config::value_of(properties, name)).value_or(by_default ? 1 : 0) > 0;
 }
 
-/// What to set so that an adapter keeps the port that it has now. Empty if it is fixed already.
+/// The configuration line that pins an adapter to its current port. Empty if the port is fixed already.
 std::string line_for_fixed_port(const config::property_map& properties, std::string_view adapter,
                                 const config::property_map& ports) {
   const auto name = fmt::format("IceGrid.Registry.{}.Endpoints", adapter);

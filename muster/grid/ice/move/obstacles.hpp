@@ -6,24 +6,24 @@
 #include "muster/config/property_map.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
 
-/// Finds the settings of IceGrid's registries that would break a move (docs/guide/from-icegrid.md).
+/// Finds the settings of IceGrid's registries that would break a migration (docs/guide/from-icegrid.md).
 namespace muster::ice {
 
 /// Reads a registry's properties through its facet `Properties`, which it has unless `Ice.Admin.*` turns that off.
 [[nodiscard]] result<config::property_map> read_stock_properties(const admin_client& client,
                                                                  const std::string& replica);
 
-/// `Master` for the master.
+/// The replica's name, which defaults to `Master`.
 [[nodiscard]] std::string stock_replica_name(const config::property_map& properties);
 /// The node in whose process this registry runs, if any.
 [[nodiscard]] std::optional<std::string> collocated_node_of(const config::property_map& properties);
-/// The lines that the stock master still needs, so that nothing finds it in place of Muster.
+/// The configuration lines that the stock master still needs, so that discovery and Glacier2 find Muster instead.
 [[nodiscard]] std::vector<std::string> lines_to_retire(const config::property_map& properties);
 /// Whether this stock node disables any server that fails. False if it does not show its properties.
 [[nodiscard]] bool disables_on_failure(const admin_client& client, const std::string& node);
 
-/// One sentence for each obstacle, with the line to change. `ports` has those on which the master's adapters `Server`,
-/// `SessionManager` and `AdminSessionManager` listen now, as far as they are known.
+/// Returns one sentence for each obstacle, with the configuration line to change. `ports` maps the master's adapters
+/// `Server`, `SessionManager` and `AdminSessionManager` to their current ports, where known.
 [[nodiscard]] std::vector<std::string> find_obstacles(const config::property_map& properties,
                                                       const config::property_map& ports);
 

@@ -50,10 +50,11 @@ void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bo
   }
   for (const auto& id : std::vector{forgotten}) {
     if (has_id(seen.unknown, id)) continue;
-    // Also if it is disabled now, because IceGrid may enable a server again that it has disabled for a failure.
+    // Disable it even if it is disabled now: if that was due to a failure, IceGrid may enable it again.
     admin.enableServer(id, /*enabled=*/false);
     if (!has_id(seen.disabled, id)) {
-      admin.stopServerAsync(id, /*response=*/nullptr, [](const std::exception_ptr&) {});  // it need not be running
+      // Ignore a failure, because the server may not be running.
+      admin.stopServerAsync(id, /*response=*/nullptr, [](const std::exception_ptr&) {});
       log.write(event{severity::warning, "icegrid_server_disabled"}.with("server", id));
       seen.disabled.push_back(id);
     }

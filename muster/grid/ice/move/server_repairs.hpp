@@ -8,14 +8,14 @@
 
 namespace muster::ice {
 
-/// The stock servers that the move may leave disabled or enabled against the operator's will. IceGrid disables an
-/// `always` server that fails to start, and shows that like an operator's decision. So the move notes whom it
-/// endangers. This is kept beside the master's database, in the file `icegrid-repairs`.
+/// Tracks the stock servers that the migration may disable or enable by accident, so that their state can be restored.
+/// For example, IceGrid disables an `always` server that fails to start, which then looks as if an operator had
+/// disabled it. The lists are stored beside the master's database, in the file `icegrid-repairs`.
 struct server_repairs {
-  /// Servers that start, or have started, while their registration cannot reach IceGrid, and that IceGrid disables for
-  /// that. Each stays here until it has been seen running, or has been enabled once.
+  /// Servers that IceGrid may disable because they started while their registration could not reach it. A server stays
+  /// in this list until it has been seen running, or has been enabled once.
   std::vector<std::string> endangered{};
-  /// Disabled servers whose node may restart, which makes it forget that.
+  /// Disabled servers whose node may restart. A stock node then forgets that they were disabled.
   std::vector<std::string> forgotten{};
 
   /// A missing file means that there is nothing to repair. Fails only with `io_error`.

@@ -12,7 +12,7 @@ namespace muster::ice {
 namespace {
 
 constexpr int link_timeout_ms = 10'000;
-/// It is shorter than the node's timeout for a handshake, so that the log has the cause for each address.
+/// Shorter than the node's timeout for a handshake, so that the log has the cause for each address.
 constexpr duration link_connect_timeout = std::chrono::milliseconds{4500};
 
 }  // namespace
@@ -55,7 +55,7 @@ void replica_connector::open(const grid_node::new_link& request) {
 }
 
 void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {
-  // Without the adapter, the peer can call nothing here.
+  // Check the peer's role before setting the adapter, which lets the peer call this node.
   if (const auto trusted = requires_roles_ ? check_role(connection, peer_kind::replica, std::nullopt) : result<void>{};
       !trusted) {
     connection->close(Ice::ConnectionClose::Forcefully);

@@ -17,7 +17,8 @@ constexpr std::chrono::duration<int, std::milli> search_timeout{3000};
 constexpr std::size_t locators_max = 1024;
 constexpr std::size_t addresses_of_locator_max = 64;
 
-/// IceSSL passes on only OpenSSL's text. A signature fails if two authorities have the same name.
+/// Whether a TLS failure means that the certificate is from another CA. IceSSL passes on only OpenSSL's text. A
+/// signature failure occurs if two CAs have the same name.
 bool is_about_authority(std::string_view reason) {
   const auto mentions = [&](std::string_view words) { return reason.find(words) != reason.npos; };
   return mentions("signed certificate") || mentions("issuer certificate") || mentions("certificate signature failure");
@@ -148,12 +149,12 @@ void replica_search::ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& loc
       if (asks_all_ && entry.addresses.empty()) resolve(endpoint, entry);
     }
   };
-  // The next request for `MusterReplica` reports failures.
+  // Ignore failures here. The next lookup of `MusterReplica` reports them.
   try {
     Ice::uncheckedCast<Ice::LocatorPrx>(locator)->findObjectByIdAsync({"Locator", instance_name_}, on_answer,
                                                                       [](const std::exception_ptr&) {});
   } catch (const Ice::Exception&) {
-    // The node is ending, or the connection has.
+    // The node is shutting down, or the connection has closed.
   }
 }
 
@@ -162,7 +163,7 @@ std::shared_ptr<Ice::LocatorPrx> replica_search::locator_of(const std::string& r
   std::shared_ptr<Ice::LocatorPrx> best;
   std::tuple<bool, bool, bool> best_rank;
   for (const auto& [endpoint, entry] : locators_) {
-    // Any replica may answer the discovery plug-in.
+    // Skip the discovery plug-in's locator, because it may lead to any replica.
     if (entry.origin == grid_node::found_by::discovery) continue;
     for (const auto& [text, known] : entry.addresses) {
       const std::tuple rank{known.replica == replica, known.is_exact, /*is_collocated=*/!entry.listed.endpoint};
@@ -186,7 +187,7 @@ void replica_search::forget(const std::set<std::string>& strangers) {
 void replica_search::forget_all_but(const std::vector<node_protocol::member>& members) {
   std::set<std::pair<std::string, int>> kept;
   for (const auto& member : members) {
-    if (member.client.is_null()) return;  // any locator could be that replica's
+    if (member.client.is_null()) return;  // this member's locator is unknown, so keep them all
     for (const auto& endpoint : ip_endpoints_of(member.client.view())) kept.emplace(endpoint.host, endpoint.port);
   }
   const auto is_in_use = [this](const auto& address) { return connected_replicas_.contains(address.second.replica); };

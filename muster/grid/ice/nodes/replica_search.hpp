@@ -36,9 +36,11 @@ class replica_search {
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
   void forget_all_but(const std::vector<node_protocol::member>& members);
-  /// Call it before `ask`: each locator that the search hears of is then asked at once, so that `locator_of` knows it.
+  /// Makes the search query each new locator as soon as it learns of it, so that `locator_of` knows it. Call it before
+  /// `ask`.
   void ask_all_locators() noexcept { asks_all_ = true; }
-  /// `replica` is the text of its internal endpoints. Null if no locator has named that replica.
+  /// Returns the locator of a replica, or null if none is known. `replica` is the text of the replica's internal
+  /// endpoints.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> locator_of(const std::string& replica);
   /// Why the last request to each address has failed.
   [[nodiscard]] std::map<std::string, std::string> failures();
@@ -46,10 +48,10 @@ class replica_search {
  private:
   struct known_address {
     std::shared_ptr<Ice::LocatorPrx> locator{};  ///< for `locator_of`
-    bool is_exact{true};                         ///< that proxy leads only to this address
-    std::string replica{};                       ///< the internal endpoints that it has named last
-    std::string last_replica{};                  ///< likewise, but a failure does not clear it
-    std::set<std::string> replica_hosts{};       ///< those of `replica`
+    bool is_exact{true};                         ///< `locator` leads only to this address
+    std::string replica{};                       ///< the internal endpoints in this address's last answer
+    std::string last_replica{};                  ///< like `replica`, but kept after a failure
+    std::set<std::string> replica_hosts{};       ///< the hosts in `replica`
     bool has_pending_request{false};
     std::string logged_failure{};
   };
@@ -61,13 +63,14 @@ class replica_search {
     std::map<std::string, known_address> addresses{};  ///< by their text; empty until the first search
   };
 
-  /// These two need the mutex.
+  /// The caller of these two functions must hold `mutex_`.
   void resolve(const std::string& endpoint, known_locator& entry);
   void ask_at(const std::string& endpoint, known_locator& entry, const std::vector<peer_address>& found);
   void handle_answer(const std::string& endpoint, grid_node::found_by origin, const peer_contact& peer);
   void handle_failure(const std::string& endpoint, const failed_attempt& attempt);
   void ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// These two need the mutex. The first returns null if the address has been forgotten meanwhile.
+  /// The caller of these two functions must hold `mutex_`. `finish_request` returns null if the address has been
+  /// forgotten meanwhile.
   [[nodiscard]] known_address* finish_request(const std::string& endpoint, const peer_address& address);
   /// Whether the address belongs to a replica that answers at another one.
   [[nodiscard]] bool is_alias(const peer_address& address) const;

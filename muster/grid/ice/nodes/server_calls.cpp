@@ -37,8 +37,8 @@ void server_calls::start(const grid_node::ping_adapter& call, const answer_callb
     } catch (const Ice::ConnectFailedException&) {
       finish(fail(to_error(failure)));
     } catch (...) {
-      // The server has answered, if only that it lacks the object or distrusts this node. Or the node lacks the
-      // adapter's transport, which says nothing about the server.
+      // Other errors count as success. Either the server has answered, even if only that it lacks the object or does
+      // not trust this node. Or the node lacks the adapter's transport, which says nothing about the server.
       finish({});
     }
   };

@@ -9,7 +9,7 @@
 
 namespace muster::ice {
 
-/// It lives until Ice has finished with it, which may be after its deadline.
+/// One call of `dial`. The object lives until Ice's last callback, which may come after the deadline.
 class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
  public:
   attempt(address_dialler& owner, const peer_address& address, peer_request request, outcome_handler done)
@@ -28,7 +28,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
   }
 
  private:
-  /// Returns a callback for Ice's threads.
+  /// Returns a callback for Ice's threads that runs `handle` on the strand.
   template <typename... Arguments>
   std::function<void(Arguments...)> on_strand(void (attempt::*handle)(Arguments...)) {
     return [self = shared_from_this(), strand = owner_.strand_, handle](Arguments... arguments) {
@@ -55,7 +55,8 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     }
   }
 
-  /// Returns false if the attempt must wait for one that expects another name at this address.
+  /// Registers the host name that TLS must check. Returns false if another attempt at this address expects a different
+  /// name; this attempt must then wait.
   [[nodiscard]] bool begin_tls() {
     const auto& address = peer_.address;
     if (!address.is_secure()) return true;
@@ -74,12 +75,13 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     const bool is_turned_away =
         tls_ && tls_->finished_handshakes != earlier_handshakes_ && is_one_of<Ice::ConnectionLostException>(cause);
     end_connecting();
-    // The first time, the peer may have been killed just then.
+    // A close right after the handshake counts as a rejection only on the retry. The first time, the peer may just have
+    // been killed.
     if (is_turned_away && has_retried_) {
       return finish(
           tl::unexpected{failed_attempt{peer_.address, cause, failed_attempt::finding::closed_after_handshake}});
     }
-    // Ice lets callers share an attempt to connect. The earlier one may have begun before the peer listened.
+    // Ice merges concurrent attempts to connect. The shared attempt may have begun before the peer listened, so retry.
     has_joined_earlier_attempt_ || is_turned_away ? retry_once(cause) : give_up(cause);
   }
 
@@ -106,7 +108,8 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
   }
 
   void handle_no_answer(const std::exception_ptr& cause) {
-    // If the network has silently dropped the connection, later requests would be lost on it for a quarter of an hour.
+    // Close the connection. If the network has silently dropped it, TCP would need a quarter of an hour to notice, and
+    // later requests would be lost.
     if (peer_.connection && is_one_of<Ice::InvocationTimeoutException>(cause)) {
       peer_.connection->close(Ice::ConnectionClose::Forcefully);
     }

@@ -10,7 +10,7 @@
 
 namespace muster::ice {
 
-/// Lets Ice connect to one address, through a proxy with one endpoint, and asks the request's question there.
+/// Connects to a single address, through a proxy with one endpoint, and then runs `peer_request::question` there.
 class address_dialler {
  public:
   using outcome_handler = std::function<void(const attempt_outcome&)>;

@@ -15,8 +15,8 @@ namespace {
 
 constexpr std::size_t remembered_peers_max = 1024;
 
-/// Chooses and orders the endpoints as Ice would. But one peer's endpoints keep their order, because a host's real
-/// interface usually precedes its bridges.
+/// Chooses and orders the endpoints as Ice would. However, the endpoints of a single peer are not shuffled, because a
+/// host's real interface usually precedes its bridge interfaces.
 Ice::EndpointSeq usable_endpoints_of(const peer_request& request) {
   const auto& proxy = *request.proxy;
   if (proxy.ice_getRouter()) return {};
@@ -32,7 +32,7 @@ Ice::EndpointSeq usable_endpoints_of(const peer_request& request) {
   return out;
 }
 
-/// A peer on another machine publishes at least one host that the wanted peer does not have.
+/// Whether a different peer has answered. Such a peer publishes at least one host that the wanted peer does not have.
 bool is_other_than(const Ice::ObjectPrx& wanted, const peer_contact& peer) {
   return peer.answer && !std::ranges::includes(hosts_of(wanted), hosts_of(*peer.answer));
 }
@@ -62,7 +62,7 @@ void address_race::start() {
 void address_race::add(const std::vector<peer_address>& found) {
   std::vector<attempt_schedule::candidate> candidates;
   for (const auto& address : found) {
-    // An address that this machine has too, such as Docker's 172.17.0.1, is the least likely to lead to one known peer.
+    // Try last an address that this machine has too, such as Docker's 172.17.0.1. It is unlikely to lead to the peer.
     const unsigned rank =
         (request_.question && address.is_own() ? 2U : 0U) + (address.text() == last_winner_.address ? 0U : 1U);
     const bool is_fallback = address.endpoint && is_secure(endpoints_.front()) && !address.is_secure();
@@ -70,7 +70,7 @@ void address_race::add(const std::vector<peer_address>& found) {
     addresses_.push_back(address);
   }
   schedule_.handle_lookup(candidates, ports_.strand.now());
-  // The schedule should first learn all addresses that need no lookup.
+  // Defer `proceed`, so that the schedule first gets all addresses that need no DNS lookup.
   ports_.strand.post(std::bind_front(&address_race::proceed, shared_from_this()));
 }
 
@@ -96,7 +96,7 @@ void address_race::identify(const peer_contact& peer, const proxy_handler& done,
   const bool is_identified = peer.connection && peer.connection == last_winner_.connection.lock();
   if (!request_.question || !has_choice || is_identified) return done(nullptr);
   request_.question(peer, done, [done, failed](const std::exception_ptr& cause) {
-    // An older release does not know the question, and is taken for the wanted peer.
+    // An older release does not support the question. Assume that it is the wanted peer.
     is_one_of<Ice::OperationNotExistException, Ice::UnknownException>(cause) ? done(nullptr) : failed(cause);
   });
 }
@@ -109,7 +109,8 @@ void address_race::handle_outcome(std::size_t number, const attempt_outcome& out
     is_peer_down_ = false;
     return finish(*outcome);
   }
-  // The peer may only have moved to a slow address. So the next race gives all addresses the whole timeout.
+  // A late answer: the peer seemed down, but may only have moved to a slow address. Forget its last address, so that
+  // the next race gives all addresses the whole timeout.
   if (!done_ && is_peer_down_) ports_.winners.erase(key_);
   if (request_.is_exclusive && outcome->connection) outcome->connection->close(Ice::ConnectionClose::Gracefully);
   const auto cause = std::make_exception_ptr(Ice::ConnectFailedException{__FILE__, __LINE__, EHOSTUNREACH});
@@ -123,7 +124,8 @@ void address_race::handle_failure(std::size_t number, const failed_attempt& fail
   schedule_.handle_failure(number, now);
   const bool may_be_peer = !failure.address.is_own() || std::ranges::all_of(addresses_, &peer_address::is_own);
   if (request_.on_rejection && may_be_peer && failure.is_rejection()) request_.on_rejection(failure);
-  // Any other address may belong to another host, or a router may refuse it.
+  // A refused connection means that the peer is down only if the address is known to be the peer's. Any other address
+  // may belong to another host, or a router may refuse it.
   const bool is_its_host = failure.address.text() == last_winner_.address ||
                            (request_.fails_fast && failure.address.name.empty() && !failure.address.is_own());
   if (request_.question && is_its_host && is_one_of<Ice::ConnectionRefusedException>(failure.cause)) {

@@ -15,7 +15,7 @@ namespace muster::ice {
 /// Carries out one call of `peer_connector::connect`, by driving an `attempt_schedule`. Only the strand may call it.
 class address_race : public std::enable_shared_from_this<address_race> {
  public:
-  /// Where a peer has answered last.
+  /// The address and the connection on which a peer last answered.
   struct winner {
     std::string address;
     std::weak_ptr<Ice::Connection> connection;
@@ -49,7 +49,7 @@ class address_race : public std::enable_shared_from_this<address_race> {
   winner last_winner_;
   attempt_schedule schedule_;
   std::vector<peer_address> addresses_;  ///< by their numbers in the schedule
-  /// By the same numbers. An attempt that is still running is entered as silent.
+  /// Also by their numbers in the schedule. A running attempt is recorded as a timeout until it ends.
   std::map<std::size_t, failed_attempt> failures_;
   bool is_peer_down_{false};
   os::strand::timer timer_;

@@ -14,8 +14,8 @@ namespace muster::ice {
 /// Decides when to try which address of a peer, and when to give up. It is a core without I/O.
 ///
 /// As in Happy Eyeballs (RFC 8305), an attempt starts when an earlier one fails or after a delay, and the earlier ones
-/// continue. The attempts divide one `stagger` among them, so the last address has most of the timeout, however many
-/// dead ones precede it.
+/// continue. All attempts start within one `stagger`, so the last address has most of the timeout, however many dead
+/// ones precede it.
 class attempt_schedule {
  public:
   static constexpr duration stagger = std::chrono::milliseconds{250};
@@ -25,8 +25,8 @@ class attempt_schedule {
 
   struct candidate {
     unsigned rank{0};  ///< lower ranks start first, and equal ones in the order of their arrival
-    /// It starts only when all others have failed, or after half of the timeout. So a plain connection does not win
-    /// against one with TLS merely because it is faster.
+    /// A fallback starts only when all others have failed, or after half of the timeout. So a plain connection does not
+    /// win against one with TLS merely because it is faster.
     bool is_fallback{false};
   };
 

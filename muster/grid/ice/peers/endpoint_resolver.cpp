@@ -8,7 +8,7 @@
 namespace muster::ice {
 namespace {
 
-/// How long a lookup may take before the last result is used. The new one then serves the next caller.
+/// How long to wait for a DNS lookup before using the cached result. A late result is cached for the next caller.
 constexpr duration lookup_patience = std::chrono::milliseconds{100};
 constexpr std::size_t remembered_names_max = 1024;
 
@@ -38,7 +38,8 @@ void endpoint_resolver::resolve(const Ice::EndpointPtr& endpoint, instant deadli
 }
 
 bool endpoint_resolver::needs_lookup(const peer_address& listed) const {
-  // WebSocket sends the name in its `Host` header, and a network proxy hides the address from `os::tls_dial`.
+  // Leave the name to Ice in two cases: WebSocket sends it in the `Host` header, and a network proxy hides the address
+  // from `net::tls_dial`.
   const auto type = listed.endpoint->getInfo()->type();
   return (type == Ice::TCPEndpointType || type == Ice::SSLEndpointType) && !listed.host.empty() &&
          !os::is_numeric_host(listed.host) && properties_->getProperty("Ice.SOCKSProxyHost").empty() &&
@@ -58,7 +59,7 @@ void endpoint_resolver::remember(const std::string& name, std::vector<std::strin
 
 std::vector<peer_address> endpoint_resolver::last_addresses_of(const peer_address& listed) const {
   std::vector<peer_address> out;
-  // Ice destroys its parsers of endpoints before its plug-ins.
+  // Check for a shutdown, because Ice destroys its endpoint parsers before it destroys plug-ins such as the connector.
   if (const auto found = last_hosts_.find(listed.host); found != last_hosts_.end() && !communicator_->isShutdown()) {
     try {
       for (const auto& host : found->second) {

@@ -50,7 +50,7 @@ std::shared_ptr<Ice::IPEndpointInfo> ip_layer_of(const Ice::EndpointPtr& endpoin
 
 Ice::EndpointPtr with_host(const Ice::Communicator& communicator, const Ice::EndpointPtr& endpoint,
                            const std::string& host) {
-  // The last of two options wins.
+  // Append a second -h option, because Ice uses the last one.
   const auto option = ip_layer_of(endpoint) ? fmt::format(R"( -h "{}")", host) : "";
   return communicator.stringToProxy("any:" + endpoint->toString() + option)->ice_getEndpoints().front();
 }

@@ -16,12 +16,13 @@ struct peer_address {
   std::string name{};    ///< the host name that was looked up, if any
   std::string host{};    ///< empty if that lookup has failed
   int port{0};
-  Ice::EndpointPtr endpoint{};  ///< has `host`; null if Ice must find the way, as to an object in this process
+  /// The endpoint with `host`. Null if Ice must locate the object, for example one in this process.
+  Ice::EndpointPtr endpoint{};
 
   [[nodiscard]] bool is_unresolved() const noexcept { return host.empty() && !name.empty(); }
   [[nodiscard]] bool is_secure() const { return endpoint && endpoint->getInfo()->secure(); }
   [[nodiscard]] bool is_ipv6() const noexcept { return host.find(':') != std::string::npos; }
-  /// Whether a connection to it ends on this machine.
+  /// Whether the address belongs to this machine.
   [[nodiscard]] bool is_own() const;
   /// For example "tcp -h registry.example.org -p 4061 -t 60000 (10.0.0.1)".
   [[nodiscard]] std::string text() const;
@@ -30,13 +31,13 @@ struct peer_address {
 /// The addresses of all interfaces of this machine.
 [[nodiscard]] std::vector<std::string> own_addresses();
 
-/// Resolves nothing, so the result's `host` may be a name.
+/// Converts an endpoint without a DNS lookup, so the result's `host` may be a name.
 [[nodiscard]] peer_address address_of(const Ice::EndpointPtr& endpoint);
 [[nodiscard]] std::set<std::string> hosts_of(const Ice::ObjectPrx& proxy);
 /// Identifies a peer by its endpoints. It leaves out their timeouts, which differ between the proxies for one peer.
 [[nodiscard]] std::string peer_key_of(const Ice::ObjectPrx& proxy);
 
-/// Null for Bluetooth.
+/// The endpoint's IP layer. Null for a transport without one, such as Bluetooth.
 [[nodiscard]] std::shared_ptr<Ice::IPEndpointInfo> ip_layer_of(const Ice::EndpointPtr& endpoint);
 /// A copy of the endpoint with another host.
 [[nodiscard]] Ice::EndpointPtr with_host(const Ice::Communicator& communicator, const Ice::EndpointPtr& endpoint,

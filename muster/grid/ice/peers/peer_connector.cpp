@@ -74,7 +74,7 @@ std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request) {
     if (!outcome) std::rethrow_exception(outcome.error().attempts.front().cause);
     return outcome->proxy;
   } catch (const std::future_error&) {
-    throw Ice::CommunicatorDestroyedException{__FILE__, __LINE__};  // which has dropped the handler
+    throw Ice::CommunicatorDestroyedException{__FILE__, __LINE__};  // its destruction has dropped the handler
   }
 }
 

@@ -31,15 +31,16 @@ class peer_connector final : public Ice::Plugin {
   explicit peer_connector(const Ice::CommunicatorPtr& communicator);
   ~peer_connector() override;
 
-  /// Tries the addresses of the proxy concurrently. With a question, the proxy stands for one peer: the address that
-  /// worked last goes first, and one at which another peer answers has failed. Without a question, any peer will do.
+  /// Connects to the proxy's addresses concurrently. If the request has a `question`, the proxy denotes one specific
+  /// peer: the address that worked last is tried first, and an address at which another peer answers counts as failed.
+  /// Without a `question`, any peer is accepted.
   void connect(peer_request request, std::function<void(const peer_outcome&)> done);
   /// See `endpoint_resolver`.
   void resolve(Ice::EndpointPtr endpoint, duration timeout, std::function<void(const std::vector<peer_address>&)> done);
   /// Asks the request's question at this address, instead of the proxy's endpoints.
   void ask(peer_address address, peer_request request, std::function<void(const attempt_outcome&)> done);
-  /// Whether only this connector can connect to the numeric address, because TLS must check its name. Only a
-  /// handler may call it.
+  /// Whether TLS must check the host name from which the address was resolved. If so, only this connector can connect
+  /// to the numeric address. Only a handler may call it.
   [[nodiscard]] bool must_check_name_of(const peer_address& address) const;
 
   void initialize() override {}
@@ -53,7 +54,7 @@ class peer_connector final : public Ice::Plugin {
 };
 
 /// `peer_connector::connect` for commands. Blocks, and returns the proxy bound to a connection, with the request's
-/// timeout for its invocations. Throws the Ice exception that tells the most.
+/// timeout for its invocations. Throws the most informative of the attempts' Ice exceptions.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request);
 
 }  // namespace muster::ice

@@ -38,7 +38,7 @@ std::string failed_attempt::reason() const {
   if (found == finding::closed_after_handshake) return "it closes the connection after the TLS handshake";
   if (found == finding::other_peer) return "this address leads to another replica";
   if (address.is_unresolved()) return "the host name cannot be resolved";
-  // The local port differs with each attempt.
+  // Cut off the local address, because its port differs with each attempt.
   const auto text = to_text(cause);
   return text.substr(0, text.find(": local address"));
 }

@@ -21,7 +21,7 @@ struct peer_contact {
   peer_address address;
   Ice::ConnectionPtr connection;             ///< null if the object is in this process
   std::shared_ptr<Ice::ObjectPrx> proxy;     ///< the request's proxy, bound to that connection
-  std::shared_ptr<Ice::ObjectPrx> answer{};  ///< to the request's question
+  std::shared_ptr<Ice::ObjectPrx> answer{};  ///< the result of `peer_request::question`
 };
 
 using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
@@ -29,23 +29,24 @@ using exception_handler = std::function<void(const std::exception_ptr&)>;
 /// Asks who is at the other end of a connection. The answer is a proxy with the endpoints that this peer publishes.
 using peer_question = std::function<void(const peer_contact&, const proxy_handler&, const exception_handler&)>;
 
-/// The questions for a replica's internal endpoints, and for its client endpoints. Each returns the same kind.
+/// These questions ask a replica for its internal or its client endpoints. Each needs a connection to an endpoint of
+/// that kind.
 void ask_for_internal_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
 void ask_for_client_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
 /// The question for a locator, which returns the internal endpoints of its replica.
 [[nodiscard]] peer_question ask_for_replica_of(std::string instance_name);
 
 struct failed_attempt {
-  /// What the exception does not tell.
+  /// A cause of the failure that the exception does not show.
   enum class finding : std::uint8_t { none, other_peer, closed_after_handshake };
 
   peer_address address;
   std::exception_ptr cause;  ///< an Ice exception
   finding found{finding::none};
 
-  /// Whether a process runs there, but TLS has failed between it and this one.
+  /// Whether a process listens at the address, but the TLS handshake with it has failed.
   [[nodiscard]] bool is_rejection() const;
-  /// The cause in one line, which is the same for each repetition.
+  /// The cause in one line. It omits details that vary between attempts.
   [[nodiscard]] std::string reason() const;
 };
 
@@ -53,8 +54,8 @@ struct failed_attempt {
 [[nodiscard]] failed_attempt silence_at(const peer_address& address);
 
 struct unreached_peer {
-  /// Never empty. The first one tells the most about the peer: a rejection, or else a refusal, comes before a timeout,
-  /// and this machine's own addresses come last.
+  /// Never empty. The most informative failure comes first: TLS rejections, then other errors such as a refused
+  /// connection, then timeouts. This machine's own addresses come last.
   std::vector<failed_attempt> attempts;
   bool is_down{false};  ///< its host has refused the connection, so the other addresses got only a short time
 
@@ -63,15 +64,15 @@ struct unreached_peer {
 };
 
 struct peer_request {
-  /// Its settings apply to each attempt, such as its connection id, its timeout and its preference for TLS.
+  /// The proxy's settings apply to each attempt, such as its connection id, its timeout and its preference for TLS.
   std::shared_ptr<Ice::ObjectPrx> proxy;
   duration timeout{};
   peer_question question{};
-  /// No other request has the proxy's connection id, so the connector closes the connections that it does not return.
-  /// Otherwise Ice closes them when they are idle.
+  /// Set this if no other request uses the proxy's connection id. The connector then closes the connections that it
+  /// does not return. Otherwise Ice closes them when they are idle.
   bool is_exclusive{false};
-  /// The caller has an alternative to this peer. So a refusal at any numeric endpoint of another machine suggests that
-  /// the peer is down.
+  /// Set this if the caller has an alternative to this peer. The peer then counts as down once any numeric endpoint on
+  /// another machine refuses the connection.
   bool fails_fast{false};
   /// Reports a rejection at once, while the attempts at other addresses continue.
   std::function<void(const failed_attempt&)> on_rejection{};

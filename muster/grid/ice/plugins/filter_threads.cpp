@@ -39,7 +39,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
     for (auto& [name, lane] : lanes_) lane.has_work.notify_all();
     closed_.notify_all();
     while (!unanswered_.empty()) fail_oldest(lock, closed_error());
-    // Ice destroys the plug-ins next, and with them the data that running filters use.
+    // Wait for running filters, because Ice next destroys the plug-ins, and with them the data that the filters use.
     thread_ended_.wait_for(lock, limits_.close_timeout, [&] {
       return std::ranges::all_of(lanes_, [](const auto& entry) { return entry.second.thread_count == 0; });
     });
@@ -50,7 +50,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   struct lane_state {
     std::string name;
-    clock::time_point quiet_until;                           ///< limits the log
+    clock::time_point quiet_until;                           ///< no failure is logged before this time
     std::map<std::uint64_t, std::function<void()>> waiting;  ///< by the job's number
     std::size_t thread_count{0};
     std::size_t idle_count{0};
@@ -65,7 +65,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   static error closed_error() { return {errc::unavailable, "the replica is shutting down"}; }
 
-  /// Call it with the lock.
+  /// Returns the error for the client, and logs it unless the lane has just logged one. The caller holds the mutex.
   error report(lane_state& lane, const error& cause) {
     constexpr std::chrono::seconds log_interval{10};
     error failure{cause.code, fmt::format("{} has failed: {}", lane.name, cause.message)};
@@ -104,7 +104,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
       auto next = lane.waiting.extract(lane.waiting.begin());
       lock.unlock();
       finish(next.key(), call(next.mapped()));
-      next = {};  // Its destructor is users' code, too.
+      next = {};  // The job's destructor may run users' code too, so destroy it without the lock.
       lock.lock();
     }
     --lane.thread_count;

@@ -11,7 +11,7 @@
 
 namespace muster::ice {
 
-/// Gives each lane its own queue and threads. Threads start on demand.
+/// Runs filters with a separate queue and separate threads for each lane. Threads start on demand.
 class filter_threads final : public filter_executor {
  public:
   struct limits {

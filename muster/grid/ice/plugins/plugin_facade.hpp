@@ -12,13 +12,14 @@ namespace muster::ice {
 
 class session_host;
 
-/// What `IceGrid::getRegistryPluginFacade()` returns to a plug-in. Any thread may call it. Filters can be added and
-/// removed at any time. The other functions throw `RegistryUnreachableException` unless the replica serves.
+/// Gives plug-ins access to the registry; they get it from `IceGrid::getRegistryPluginFacade()`. Any thread may call
+/// it. Filters can be added and removed at any time. The other functions throw `RegistryUnreachableException` unless
+/// the replica serves.
 class plugin_facade final : public IceGrid::RegistryPluginFacade {
  public:
   explicit plugin_facade(std::shared_ptr<registry_filters> filters) : filters_{std::move(filters)} {}
 
-  /// Null ends the access to the replica, and waits for the calls in progress.
+  /// Connects the facade to the replica. Passing null disconnects it, and waits for the calls in progress.
   void attach(std::shared_ptr<session_host> host);
 
   IceGrid::ApplicationInfo getApplicationInfo(const std::string& name) const override;

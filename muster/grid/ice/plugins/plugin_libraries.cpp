@@ -22,7 +22,8 @@ constexpr const char* setter_symbol =
     "_ZN7IceGrid23setRegistryPluginFacadeERKSt10shared_ptrINS_20RegistryPluginFacadeEE";
 constexpr const char* cpp98_library = "libIce.so." ICE_SO_VERSION;
 
-/// By the name of the property. A plug-in that cannot be loaded is left out, because Ice will report that.
+/// Returns each registry plug-in's setter, by the name of its property. A plug-in that cannot be loaded is left out,
+/// because Ice will report that.
 result<std::map<std::string, facade_setter>> find_registry_plugins(const config::property_map& properties) {
   std::map<std::string, facade_setter> setters;
   for (const auto& [name, value] : properties) {
@@ -37,7 +38,8 @@ result<std::map<std::string, facade_setter>> find_registry_plugins(const config:
     const IceInternal::DynamicLibraryPtr library = new IceInternal::DynamicLibrary;
     if (words.empty() || library->loadEntryPoint(words.front()) == nullptr) continue;
     if (::dlopen(cpp98_library, RTLD_LAZY | RTLD_NOLOAD) != nullptr) {
-      // The two mappings have static objects with the same names, so their destructors would crash.
+      // Exit without running static destructors. They would crash, because both mappings have objects of the same
+      // names.
       ::on_exit([](int status, void*) { std::_Exit(status); }, nullptr);
       return fail(errc::incompatible, "{}={}: the plug-in is built for Ice's C++98 mapping; {}", name, value,
                   plugin_rebuild_advice);

@@ -30,7 +30,7 @@ replica_transport::discovery_round::discovery_round(std::shared_ptr<replica_tran
 replica_transport::discovery_round::~discovery_round() {
   forget_strangers();
   complete();
-  // It is normal that some replicas are down. It matters to a slave without a master, and to a master that starts.
+  // It is normal that some replicas are down. Log them only on a slave without a master, or on a starting master.
   const bool needs_others = question_.from.role == replication::role::slave ||
                             (question_.from.phase == replication::phase::asking && !question_.remembered.empty());
   const bool is_outage = needs_others && !has_found_master_;
@@ -40,7 +40,8 @@ replica_transport::discovery_round::~discovery_round() {
     }
   }
   const std::lock_guard lock{transport_->mutex_};
-  // The cause for a host that is switched off alternates between a timeout and a missing route.
+  // During an outage, remember the failures of earlier rounds too. The error for a host that is switched off alternates
+  // between a timeout and a missing route, and each change would be logged again.
   if (is_outage && transport_->logged_failures_.size() < search_ledger::entries_max) {
     failures_.merge(transport_->logged_failures_);
   }
@@ -70,7 +71,8 @@ void replica_transport::discovery_round::update(const std::function<void()>& cha
   if (!is_complete_ && awaited_ == 0 && ledger_.is_settled()) complete();
 }
 
-// The core decides at its deadline, even if a dead address keeps the round open. So it hears of each rejection at once.
+// Reports rejections before the round ends. The replication core decides at its own deadline, even if a dead address
+// keeps the round open.
 void replica_transport::discovery_round::report_rejections() const {
   for (const auto& contact : ledger_.contacts()) {
     if (contact.outcome == replication::reach::rejected) transport_->service().handle_contact(contact, question_.round);
@@ -135,7 +137,7 @@ void replica_transport::discovery_round::ask_locator(const proxy& locator, sourc
   const bool is_elsewhere = origin == source::recorded && !std::ranges::all_of(endpoints, is_own);
   const auto target = locator->ice_locator(nullptr)->ice_connectionId("muster-search")->ice_timeout(timeout_ms_);
   for (const auto& endpoint : endpoints) {
-    // What answers at an address that both machines have, such as 172.17.0.1, tells nothing about the known replica.
+    // An answer at an address that both machines have, such as 172.17.0.1, says nothing about the known replica.
     const trail way_there = is_elsewhere && is_own(endpoint) ? trail{} : way;
     await<std::vector<peer_address>>(
         [&](const auto& done, const auto&) { transport_->connector_->resolve(endpoint, timeout_, done); },
@@ -239,7 +241,7 @@ void replica_transport::discovery_round::send_question(pending_question question
     link->close();  // Earlier questions on this connection got no answer, so open a new one.
     return connect(question);
   }
-  // This is what the log shows if the next round begins first.
+  // Record a provisional failure. It is logged if the next round begins before the answer arrives.
   update([&] {
     ledger_.handle_replica_failure(question.key, {question.address, "it is connected, but has not answered"});
   });
@@ -326,7 +328,8 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_re
   return secure;
 }
 
-// Keeps an address that the configuration names too. Without its record, the stranger would refuse the next start.
+// Forgets the recorded replicas at whose addresses another grid answers. A record is kept if the configuration names
+// its address too: without the record, the other grid's answer would prevent this replica's next start.
 void replica_transport::discovery_round::forget_strangers() {
   for (const auto& [key, database] : ledger_.strangers()) {
     const trail& way = ledger_.trail_of(key);

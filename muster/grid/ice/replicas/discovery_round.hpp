@@ -68,9 +68,9 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   /// its failure.
   template <typename Answer, typename Send>
   void await(const Send& send, std::function<void(const Answer&)> use);
-  /// Changes the ledger under the mutex, and then completes the round if it is settled.
+  /// Runs `change` under the mutex, and then completes the round if the ledger is settled.
   void update(const std::function<void()>& change);
-  /// These two need the mutex.
+  /// The caller of these two functions must hold `mutex_`.
   void report_rejections() const;
   void complete();
 
@@ -92,7 +92,7 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
 
   std::mutex mutex_;
   search_ledger ledger_;
-  std::size_t awaited_{1};  ///< `start`, and the requests of `await`
+  std::size_t awaited_{1};  ///< the pending requests of `await`, plus one until `start` returns
   bool is_complete_{false};
   bool has_found_master_{false};
   std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again

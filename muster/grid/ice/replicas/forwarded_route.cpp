@@ -1,4 +1,4 @@
-// Both sides of `Muster::Replica::callRoute`.
+// The sending and the receiving side of `Muster::Replica::callRoute`, which forwards an API request to another replica.
 
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/front_end/api/routes.hpp"
@@ -12,12 +12,12 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t forwarded_answer_bytes_max = std::size_t{500} << 10U;
-/// Without a session, nothing else would end the wait for a silent replica.
+/// The timeout of a read from a replica other than the master. There may be no session whose end would stop the wait.
 constexpr int peer_read_timeout_ms = 3'000;
-/// A slave whose machine has just booted waits up to 35 s for the nodes.
+/// The timeout of a promotion. A slave whose machine has just booted waits up to 35 s for the nodes.
 constexpr int peer_promotion_timeout_ms = 45'000;
 
-/// What the operation's parameters lack. An older master ignores it.
+/// Encodes the credentials for which `callRoute` has no parameters. An older master ignores this context.
 Ice::Context context_of(const api::credentials& sender) {
   Ice::Context out;
   if (sender.is_root) out["root"] = "1";
@@ -87,7 +87,7 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
   sender.is_proxied = context.contains("proxied");
   sender.granted = api::parse_right(context["granted"]).value_or(api::right::none);
   sender.replica = context["replica"];
-  // A caller on the slave's loopback is on the slave's machine, which may not be this one.
+  // Replace a caller's loopback address with the slave's address, because the caller is on the slave's machine.
   const auto is_loopback = [](std::string_view text) {
     const auto parsed = config::parse_ip_address(text);
     return parsed && parsed->is_loopback();

@@ -298,7 +298,8 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   if (sender == nullptr) return true;
   if (is_closed(link.connection())) return false;
   auto origin = peer_of(link.connection());
-  // A machine may call from another address than it listens at, and must not seem to move back and forth.
+  // Record the address only for incoming connections. A machine may connect from a different address than it listens
+  // at, and would otherwise seem to move back and forth.
   if (!is_incoming(link.connection())) origin.address.clear();
   const auto problem = certificate_problem(link.connection(), *sender);
   if (!problem) {
@@ -329,7 +330,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
 
 // The replication core ignores such a refusal, because it belongs to no session.
 void replica_transport::handle_refused_question(const replica_link& link, const replication::refused& refusal) {
-  if (refusal.attempt != 0) return;  // it answers `open`
+  if (refusal.attempt != 0) return;  // this refusal answers an `open`, not a `describe`
   const auto asked = take_question(link.id());
   if (!asked.round) return;
   asked.round->handle_rejection(asked, refusal.message);
@@ -353,7 +354,7 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     return;
   }
   if (!*message) {
-    // Otherwise a stranger could make this replica hold the beginning of a large message for ever.
+    // The message is incomplete. Check the role now, or an untrusted peer could make this replica buffer it for ever.
     if (requires_roles_ && !check_role(connection, peer_kind::replica, /*claimed_name=*/std::nullopt)) link->close();
     return;
   }
@@ -363,7 +364,8 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
   }
   if (const auto* refusal = std::get_if<replication::refused>(&**message)) handle_refused_question(*link, *refusal);
   if (const auto* answer = std::get_if<replication::description>(&**message)) {
-    // A late answer to an earlier round must not end the current one, which would take this replica for silent.
+    // A late answer to an earlier round must not consume the current round's question, or the peer would count as
+    // silent.
     const auto asked = take_question(link->id(), answer->round);
     if (asked.round) return asked.round->handle_answer(asked, *link, *answer);
   }

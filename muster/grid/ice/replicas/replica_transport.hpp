@@ -35,8 +35,8 @@ struct replica_transport_options {
   std::size_t in_flight_bytes_max{std::size_t{64} * 1024 * 1024};
   /// IceGrid.Registry.RequireReplicaCertCN: the CN of a peer's certificate must be the name that the peer claims.
   bool requires_certificate_name{false};
-  std::vector<std::string> master_names{"Master"};  ///< with that: the names that may claim the role
-  bool keeps_role{false};  ///< see `replication::options`; the other replicas are assumed to be alike
+  std::vector<std::string> master_names{"Master"};  ///< with that check: the replicas that may act as master
+  bool keeps_role{false};  ///< see `replication::options`; assumed to be the same on all replicas
 };
 
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.
@@ -51,11 +51,11 @@ class replica_transport final : public registry::transport, public std::enable_s
 
   /// To be called before the first message can arrive. The service must outlive the communicator's adapters.
   void attach(registry::service& service);
-  /// Likewise. `take` gets the requests that other replicas pass on.
+  /// Sets the handler for API requests that other replicas forward. Call it before the first message can arrive.
   void offer_routes(api::forwarder take) { routes_ = std::move(take); }
   [[nodiscard]] const api::forwarder& routes() const noexcept { return routes_; }
-  /// Passes a request on to the master. The answer may take as long as their session lasts. A master, and a slave
-  /// without one, pass it on to the `api::replica_named_by` it instead.
+  /// Forwards an API request to the master, and waits for as long as the session with the master lasts. If this replica
+  /// is the master or has none, the request goes to the replica that it names (`api::replica_named_by`) instead.
   void forward_route(const api::credentials& sender, const api::request& asked, const api::responder& done);
   /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
@@ -107,7 +107,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   [[nodiscard]] bool is_current(std::uint64_t round) const;
   /// Returns false if the link has closed, or a later round has begun.
   [[nodiscard]] bool expect_answer(const replica_link& link, std::uint64_t round, pending_question question);
-  /// The result has no `round` unless a question was pending on the link. With `round`, it must be of that round.
+  /// Removes and returns the question that is pending on the peer's link. The result's `round` is null if there is
+  /// none, or if the argument `round` is given and is not the current round.
   [[nodiscard]] pending_question take_question(replication::peer_id peer, std::optional<std::uint64_t> round = {});
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
@@ -142,8 +143,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   struct pending_question {
     std::shared_ptr<discovery_round> round{};
     std::shared_ptr<Ice::ObjectPrx> replica{};
-    std::string key{};      ///< under which the round knows the replica
-    std::string address{};  ///< at which it was reached
+    std::string key{};      ///< the replica's key in the round's `search_ledger`
+    std::string address{};  ///< the address at which the replica was reached
     bool is_retry{false};
   };
   std::uint64_t current_round_{0};  ///< the number of the last discovery round; earlier ones ask no replica any more

@@ -64,8 +64,8 @@ bool search_ledger::is_alias(const locator_entry& silent) const {
     if (!other.replica || other.address.port != address.port || other.address.host == address.host) return false;
     const auto found = replicas_.find(*other.replica);
     if (found == replicas_.end() || found->second.state != progress::answered) return false;
-    // Debian maps a machine's own name to this address. A replica that listens only on loopback may well have been
-    // meant to join others.
+    // Debian maps a machine's own name to 127.0.1.1, so that is an alias of this replica. The exception is a replica
+    // that has answered on loopback, because it may well have been meant to join others.
     if (*other.replica == own_key && !address.name.empty() && address.host == "127.0.1.1") {
       return !other.address.host.starts_with("127.");
     }
@@ -121,8 +121,8 @@ std::vector<replication::contact> search_ledger::contacts() const {
   using kind = replication::contact::kind;
   std::vector<replication::contact> out;
   std::map<std::string, replication::contact> by_name;
-  // A known replica is asked at several addresses. A rejection counts most, because the answer at one of them may be
-  // another replica's.
+  // A known replica is asked at several addresses. A rejection overrides the other outcomes, because the answer at one
+  // of them may be another replica's.
   const auto merge = [&](const trail& way, const replication::contact& found) {
     for (const auto& known : way.recorded) {
       auto& best = by_name.try_emplace(known.name, found).first->second;

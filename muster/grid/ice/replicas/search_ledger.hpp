@@ -23,7 +23,8 @@ class search_ledger {
   using trail = replication::trail;
   /// The key of the replica that searches.
   static inline const std::string own_key{};
-  /// Far more than a grid has. This limits the work that a malicious answer can cause.
+  /// The most addresses, and the most replicas, in one search. It is far more than a grid has, and limits the work that
+  /// a malicious answer can cause.
   static constexpr std::size_t entries_max = 1024;
 
   struct failure {
@@ -32,17 +33,18 @@ class search_ledger {
     bool is_rejection{false};
   };
 
-  /// Returns a number for the address if it should be asked. Only a configured locator can be trusted, so an address is
-  /// asked once as such and once for all other reasons.
+  /// Records a locator's address, and returns its number if it should be asked. Only a configured locator can be
+  /// trusted, so an address may be asked twice: once with `is_configured`, and once without.
   [[nodiscard]] std::optional<std::size_t> add_locator(const peer_address& address, bool is_configured,
                                                        const trail& way);
   void handle_locator_answer(std::size_t locator, const std::string& key) { locators_.at(locator).replica = key; }
   void handle_locator_failure(std::size_t locator, failure cause) { locators_.at(locator).failed = std::move(cause); }
 
-  /// Returns whether the replica should be asked. A stranger is asked again once a configured locator has named it.
+  /// Returns whether the replica should be asked. A *stranger*, a replica of another grid, is asked again once a
+  /// configured locator has named it.
   [[nodiscard]] bool add_replica(const std::string& key, const trail& way);
   [[nodiscard]] const trail& trail_of(const std::string& key) const { return replicas_.at(key).way; }
-  /// `client_hosts` are those of the replica's published client endpoints.
+  /// Records that the replica has answered. `client_hosts` are the hosts of its published client endpoints.
   void handle_description(const std::string& key, std::set<std::string> client_hosts);
   /// The addresses of all interfaces of the replica's machine.
   void handle_machine(const std::string& key, const std::vector<std::string>& addresses);
@@ -52,14 +54,14 @@ class search_ledger {
   /// The replica will not answer. If it is known to be down, the search does not wait for its `dead_hosts` either.
   void give_up(const std::string& key, const std::set<std::string>& dead_hosts = {});
 
-  /// Whether no answer is outstanding that could tell of another replica.
+  /// Whether the search is complete: no pending answer could reveal another replica.
   [[nodiscard]] bool is_settled() const;
-  /// The addresses of the default locator. A single one may stand for any number of replicas, as that of a load
-  /// balancer does, so the result is empty unless that one has rejected the search or is an unresolved name.
+  /// The addresses of the default locator. If there is only one, it may be a load balancer in front of any number of
+  /// replicas. The result is then empty, unless that address has rejected the search or is an unresolved name.
   [[nodiscard]] std::vector<std::string> listed_addresses() const;
   /// The outcome so far for each address of the default locator, and for each known replica.
   [[nodiscard]] std::vector<replication::contact> contacts() const;
-  /// Leaves out the addresses of the replicas that have answered elsewhere.
+  /// The failed addresses, except those of replicas that have answered at another address.
   [[nodiscard]] std::vector<failure> failures() const;
   /// The databases of the replicas of other grids, by key.
   [[nodiscard]] const std::map<std::string, uuid>& strangers() const noexcept { return strangers_; }

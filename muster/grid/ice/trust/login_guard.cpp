@@ -9,11 +9,11 @@
 namespace muster::ice {
 
 login_guard::login_guard(const Ice::Communicator& communicator)
-    : is_told_{!communicator.getProperties()->getProperty("Muster.Tls.RequireRoles").empty()},
+    : is_configured_{!communicator.getProperties()->getProperty("Muster.Tls.RequireRoles").empty()},
       has_roles_{requires_roles(communicator)} {}
 
 void login_guard::note(const Ice::ConnectionPtr& connection) {
-  if (is_told_ || !connection) return;
+  if (is_configured_ || !connection) return;
   const auto certificate = received_certificate(connection);
   if (!certificate) return;
   for (const auto& unit : attribute_values_of(subject_text(**certificate), "ou")) {

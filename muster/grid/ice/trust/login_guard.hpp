@@ -8,22 +8,24 @@
 
 namespace muster::ice {
 
-/// Keeps a command from sending its password to a machine that only poses as a replica. The grid has roles if
-/// `Muster.Tls.RequireRoles` says so, or, without that property, once a peer has shown a certificate with a role.
+/// Keeps a command from sending its password to a machine that only poses as a replica. The check applies if the grid's
+/// certificates have roles. `Muster.Tls.RequireRoles` says whether they do. If it is unset, roles are assumed once any
+/// peer has shown a certificate with a role.
 class login_guard {
  public:
   explicit login_guard(const Ice::Communicator& communicator);
 
-  /// Call it after the locator has answered. That may be an agent's, which has no TLS.
+  /// Looks for a role in the locator's certificate. Call it after the locator has answered. An agent's local locator
+  /// has no TLS, and so no certificate.
   void note_locator(const Ice::ObjectPrx& locator);
-  /// Where the grid has roles, the result is bound to a connection with a server's certificate. Otherwise it is
-  /// `registry`. Fails with `unavailable`, and throws like `ice_getConnection`.
+  /// Returns the proxy at which to log in. With roles, it is bound to a connection whose certificate has the role
+  /// `server`. Without roles, it is `registry`. Fails with `unavailable`, and throws like `ice_getConnection`.
   [[nodiscard]] result<std::shared_ptr<Ice::ObjectPrx>> check(const std::shared_ptr<Ice::ObjectPrx>& registry);
 
  private:
   void note(const Ice::ConnectionPtr& connection);
 
-  const bool is_told_;
+  const bool is_configured_;
   bool has_roles_;
 };
 

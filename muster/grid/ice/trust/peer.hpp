@@ -9,7 +9,8 @@
 
 namespace muster::ice {
 
-/// The certificate is empty unless the peer has sent one. The connection may be null or closed.
+/// Returns the peer's address and certificate. The certificate is empty unless the peer has sent one. The connection
+/// may be null or closed.
 [[nodiscard]] trust::peer peer_of(const Ice::ConnectionPtr& connection);
 
 /// Call it before the communicator has a connection. `log` must outlive the communicator.
