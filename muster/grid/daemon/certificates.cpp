@@ -156,11 +156,11 @@ result<void> prepare_key_folder(const std::filesystem::path& folder, std::initia
   std::error_code failure;
   for (const auto name : names) {
     if (!std::filesystem::exists(std::filesystem::symlink_status(folder / name, failure))) continue;
-    return fail(errc::already_exists, "'{}' exists already, and is never replaced; choose another folder",
+    return fail(errc::already_exists, "'{}' exists already, and is never replaced; choose another directory",
                 (folder / name).string());
   }
   std::filesystem::create_directories(folder, failure);
-  if (failure) return fail(errc::io_error, "cannot create the folder '{}': {}", folder.string(), failure.message());
+  if (failure) return fail(errc::io_error, "cannot create the directory '{}': {}", folder.string(), failure.message());
   return {};
 }
 
@@ -169,14 +169,16 @@ result<key_pair> read_authority(const std::filesystem::path& folder) {
   auto key = read_pem<owned_key>(folder / authority_key_file, PEM_read_bio_PrivateKey, "unencrypted key");
   if (!certificate || !key) {
     const auto& cause = certificate ? key.error() : certificate.error();
-    return fail(cause.code, "{}; `muster tls authority` makes an authority's folder", cause.message);
+    return fail(cause.code, "{}; `muster tls authority` creates a CA's directory", cause.message);
   }
   if (X509_check_ca(certificate->get()) == 0 || X509_check_private_key(certificate->get(), key->get()) != 1) {
-    return fail(errc::invalid_argument, "in '{}', {} is not an authority's certificate for the key {}", folder.string(),
-                authority_file, authority_key_file);
+    return fail(errc::invalid_argument, "in '{}', {} is not a CA certificate, or does not match the key {}",
+                folder.string(), authority_file, authority_key_file);
   }
   if (X509_cmp_current_time(X509_get0_notAfter(certificate->get())) <= 0) {
-    return fail(errc::invalid_argument, "the authority in '{}' has expired", folder.string());
+    return fail(errc::invalid_argument,
+                "the CA in '{}' has expired; create a new one in another directory with `muster tls authority`",
+                folder.string());
   }
   return key_pair{*std::move(certificate), *std::move(key)};
 }
@@ -203,7 +205,8 @@ result<certificate_content> content_for(const certificate_order& order, const st
   constexpr std::size_t name_size_max = 64;  // RFC 5280, ub-common-name
   const auto& name = order.identity.name;
   if (!is_plain_host_name(name) || name.size() > name_size_max) {
-    return fail(errc::invalid_argument, "a machine's name has 1 to 64 letters, digits and -_. as a host name does");
+    return fail(errc::invalid_argument,
+                "a machine's name must be a host name of 1 to 64 letters, digits, '-', '_' and '.'");
   }
   std::string alternative_names;
   for (const auto& host : hosts) {
@@ -230,7 +233,7 @@ result<void> copy_authority(const X509& authority, const std::filesystem::path& 
   const auto present = read_pem_certificate(file);
   if (!present) return write_pem_certificate(file, authority);
   if (X509_cmp(present->get(), &authority) == 0) return {};
-  return fail(errc::already_exists, "'{}' belongs to another authority; choose another folder", file.string());
+  return fail(errc::already_exists, "'{}' belongs to another CA; choose another directory", file.string());
 }
 
 }  // namespace
@@ -265,7 +268,7 @@ result<machine_identity> read_identity(const std::filesystem::path& certificate)
 result<void> create_authority(const std::filesystem::path& folder, std::chrono::days lifetime) {
   // A random tag gives each CA a distinct name, so that a peer can trust an old and a new CA at the same time.
   std::array<unsigned char, 4> tag{};
-  if (RAND_bytes(tag.data(), tag.size()) != 1) return fail(errc::unavailable, "OpenSSL has no random numbers");
+  if (RAND_bytes(tag.data(), tag.size()) != 1) return fail(errc::unavailable, "OpenSSL cannot generate random numbers");
   const auto made =
       make_key_pair({.subject = {{NID_commonName, fmt::format("Muster authority {:02x}", fmt::join(tag, ""))}},
                      .extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},

@@ -52,7 +52,10 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
     const std::string line = formatted(message);
     const auto room = file_.make_room(line.size());
     if (!room && last_make_room_succeeded_) {
-      const auto text = to_log_line(event{severity::error, "log_not_archived"}.with("message", room.error().message));
+      const auto text = to_log_line(event{severity::error, "log_not_archived"}.with(
+          "message",
+          fmt::format("the log file cannot be archived, and keeps growing ({}); check the directory of Ice.LogFile",
+                      room.error().message)));
       file_.append(formatted({message.logger_name, spdlog::level::err, text}));
     }
     last_make_room_succeeded_ = room.has_value();

@@ -127,7 +127,9 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
   auto line = read_last_line(output.get(), now() + trial_time_max);
   if (!line) ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);
-  if (!line) return fail(errc::unavailable, "'{}' has not answered in time", path_.string());
+  if (!line) {
+    return fail(errc::unavailable, "the trial run of '{}' did not finish in time, and was killed", path_.string());
+  }
   return *std::move(line);
 }
 

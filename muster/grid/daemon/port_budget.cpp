@@ -17,7 +17,9 @@ void full_port_log::write(std::string_view reason) {
 }
 
 void full_port_log::write_connections(std::size_t connections_max) {
-  write(fmt::format("it has its limit of {} connections, and closes further ones", connections_max));
+  write(fmt::format(
+      "the port has reached its limit of {} connections, and closes new ones; look for a client that opens too many",
+      connections_max));
 }
 
 port_budget::share::share(std::shared_ptr<port_budget> budget, std::function<void()> evict)
@@ -40,7 +42,9 @@ void port_budget::share::hold(std::size_t bytes) {
   while (grows && budget_->bytes_ > budget_->bytes_max_) {
     auto& largest = **std::ranges::max_element(budget_->shares_, {}, &share::bytes_);
     budget_->log_.write(
-        fmt::format("its unfinished requests exceed {} MiB, so it drops the largest ones", budget_->bytes_max_ >> 20U));
+        fmt::format("the port's unfinished requests exceed {} MiB, so the largest ones are dropped; look for clients "
+                    "that stall while sending",
+                    budget_->bytes_max_ >> 20U));
     largest.set(0);
     largest.evict_();
   }

@@ -53,7 +53,10 @@ struct revocation_gate::state {
     if (is_line_due(peer.certificate.name)) {
       log.write(event{severity::warning, "revoked_certificate_refused"}
                     .with("name", peer.certificate.name)
-                    .with("address", peer_host_of(peer.socket)));
+                    .with("address", peer_host_of(peer.socket))
+                    .with("message",
+                          "a peer with a revoked certificate was disconnected; stop that machine, or issue it a new "
+                          "certificate"));
     }
     return true;
   }
@@ -129,9 +132,12 @@ void note_own_refusal(const SSL& connection) {
   const auto peer = gate.connections.find(&connection);
   if (peer != gate.connections.end() && peer->second.certificate.is_server) gate.refused_until = now() + refusal_memory;
   if (!gate.is_line_due("")) return;
-  gate.log.write(event{severity::error, "own_certificate_revoked"}
-                     .with("address", peer_host_of(SSL_get_fd(&connection)))
-                     .with("message", "a peer says that this machine's certificate is revoked; give it a new one"));
+  gate.log.write(
+      event{severity::error, "own_certificate_revoked"}
+          .with("address", peer_host_of(SSL_get_fd(&connection)))
+          .with(
+              "message",
+              "a peer says that this machine's certificate is revoked; issue a new one with `muster tls certificate`"));
 }
 
 void follow_connection(const SSL* connection, int step, int value) {

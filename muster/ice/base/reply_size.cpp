@@ -25,7 +25,9 @@ class large_reply_log final : public Ice::Plugin {
     log_.write(event{severity::warning, "large_reply"}
                    .with("operation", operation)
                    .with("bytes", result_bytes)
-                   .with("message", "a client with the default Ice.MessageSizeMax of 1024 KB loses its connection"));
+                   .with("message",
+                         "this reply is so large that a client with the default Ice.MessageSizeMax of 1024 KB loses "
+                         "its connection; raise that property in the clients"));
   }
 
  private:

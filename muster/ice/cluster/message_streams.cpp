@@ -93,7 +93,10 @@ class message_streams::parts {
     } catch (const std::exception&) {
       log_->sink->write(event{severity::error, "proxies_not_readable"}
                             .with("reason", to_text(std::current_exception()))
-                            .with("consequence", "messages with proxies or instances of Slice classes are dropped"));
+                            .with("consequence", "messages with proxies or instances of Slice classes are dropped")
+                            .with("message",
+                                  "Ice cannot start, so this node drops messages with proxies or instances of Slice "
+                                  "classes; correct the Ice properties, and restart it"));
       return nullptr;
     }
   }

@@ -59,8 +59,12 @@ class websocket_detour final : public cluster::transport {
         detour_ = *std::move(made);
         detour_->start_without_listening(std::move(receiver));
       } else {
-        log_.write(
-            event{severity::warning, "node_not_reached"}.with("address", address).with("why", made.error().message));
+        log_.write(event{severity::warning, "node_not_reached"}
+                       .with("address", address)
+                       .with("why", made.error().message)
+                       .with("message",
+                             "Ice's transport cannot start, so this node cannot reach members that use ws or wss; "
+                             "correct the Ice properties, and restart it"));
       }
     }
     return detour_ ? *detour_ : *own_;

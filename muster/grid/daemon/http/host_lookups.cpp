@@ -31,7 +31,8 @@ void host_lookups::start_queued() {
     try {
       if (idle_resolvers_.empty()) idle_resolvers_.push_back(std::make_unique<name_resolver>());
     } catch (const std::system_error& failure) {
-      deliver(fail(errc::limit_exceeded, "no thread can look up the name: {}", std::string_view{failure.what()}));
+      deliver(fail(errc::limit_exceeded, "cannot start a thread to resolve the host name: {}",
+                   std::string_view{failure.what()}));
       continue;
     }
     auto& resolver = lookups_.at(host).resolver;

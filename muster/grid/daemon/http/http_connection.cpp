@@ -232,14 +232,16 @@ void http_connection::hand_over_header() {
     value.append(value.empty() ? "" : ", ").append(field.value().data(), field.value().size());
   }
   if (header.count(http::field::host) > 1 || !take_authority(request)) {
-    return respond(http_error(400, errc::invalid_argument, "a request must name one host, without a login"));
+    return respond(http_error(400, errc::invalid_argument,
+                              "the request must name exactly one host, and its URL must not contain a user name"));
   }
   // Reject other transfer codings: a proxy might disagree on where the body ends (RFC 9112, sections 6.1 and 6.3).
   if (header.count(http::field::transfer_encoding) != 0 &&
       in_lower_case(request.header("transfer-encoding")) != "chunked") {
     phase_ = phase::body;  // makes `respond` close the connection
     const unsigned status = parser_->chunked() ? 501 : 400;
-    return respond(http_error(status, errc::invalid_argument, "the only transfer coding is chunked"));
+    return respond(http_error(status, errc::invalid_argument,
+                              "this Transfer-Encoding is not supported; use chunked or Content-Length"));
   }
   if (request.method == "OPTIONS" && request.target == "*") return respond({200, "text/plain", /*body=*/{}});
   pool_.on_request(*this, std::move(request));
@@ -278,8 +280,8 @@ void http_connection::respond(http_response response) {
   auto body = response.shared_body ? response.shared_body : std::make_shared<std::string>(std::move(response.body));
   if (body->size() > small_response_bytes) {
     if (pool_.unsent_bytes > pool_.options.unsent_bytes_max) {
-      return respond(
-          http_error(503, errc::limit_exceeded, "too many large answers wait for their readers; try again later"));
+      return respond(http_error(503, errc::limit_exceeded,
+                                "too many large responses are still being sent to slow clients; try again later"));
     }
     if (++pool_.senders_of_body[body.get()] == 1) pool_.unsent_bytes += body->size();
     large_body_ = body;

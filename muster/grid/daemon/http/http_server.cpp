@@ -248,7 +248,8 @@ class http_server::loop {
 
   /// Answers with 503. The response fits into a new socket's buffer, so sending it does not block.
   static void refuse_connection(tcp::socket& socket) {
-    const auto refusal = http_error(503, errc::limit_exceeded, "there are too many connections");
+    const auto refusal =
+        http_error(503, errc::limit_exceeded, "there are too many connections to this port; try again later");
     const auto response = head_of(refusal, /*keeps_open=*/false, refusal.body.size()) + refusal.body;
     error_code ignored;
     socket.non_blocking(true, ignored);

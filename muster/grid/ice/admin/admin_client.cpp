@@ -33,7 +33,9 @@ error admin_call_error() {
   } catch (const IceGrid::DeploymentException& exception) {
     return {errc::conflict, to_one_line(exception.reason)};
   } catch (const IceGrid::AccessDeniedException& exception) {
-    return {errc::locked, fmt::format("the session of '{}' holds the registry's update lock", exception.lockUserId)};
+    return {errc::locked,
+            fmt::format("the session of '{}' holds the registry's update lock; try again when it has finished",
+                        exception.lockUserId)};
   } catch (const Ice::Exception&) {
     return to_error(std::current_exception());
   }
@@ -54,7 +56,10 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const admin_client::
     call(*admin.ice_invocationTimeout(wait ? -1 : deployment_timeout_ms));
     return {};
   } catch (const Ice::ConnectionLostException&) {
-    if (wait) return fail(errc::outcome_unknown, "the connection to the master was lost; see `muster status`");
+    if (wait) {
+      return fail(errc::outcome_unknown,
+                  "the connection to the master was lost, so the change's outcome is unknown; see `muster status`");
+    }
     return fail(errc::outcome_unknown,
                 "the connection to the registry was lost, so the change may or may not be stored; a registry also "
                 "closes the connection if the application is larger than its Ice.MessageSizeMax");
@@ -285,7 +290,7 @@ result<api::response> admin_client::call(const api::request& asked) const {
   } catch (const Ice::OperationNotExistException&) {
     return fail(errc::incompatible, "this command needs a registry that runs Muster, and this one runs IceGrid");
   } catch (const Ice::ObjectNotExistException&) {
-    return fail(errc::unavailable, "the session with the registry has ended");
+    return fail(errc::unavailable, "the session with the registry has ended; run the command again");
   } catch (const Ice::Exception&) {
     if (const auto connection = api_proxy->ice_getCachedConnection())
       connection->close(Ice::ConnectionClose::Forcefully);

@@ -185,15 +185,15 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
     IceGrid::ObjectInfoSeq internal_objects;
     table_serials serials;
     in.readAll(out.applications, adapters, objects, internal_objects, serials);
-    if (in.i != in.b.end()) return fail(errc::corrupt, "this icegriddb file is damaged: it has extra bytes at the end");
+    if (in.i != in.b.end()) return fail(errc::corrupt, "this icegriddb file is corrupt: it has extra bytes at the end");
     remove_own_objects(objects);
     add_registrations(out, objects, adapters, make_proxy_text_codec(communicator));
     return out;
   } catch (const Ice::Exception&) {
-    return fail(errc::corrupt, "this icegriddb file is damaged or truncated: {}", to_text(std::current_exception()));
+    return fail(errc::corrupt, "this icegriddb file is corrupt or truncated: {}", to_text(std::current_exception()));
   } catch (const std::bad_alloc&) {
     // Ice checks a list's size against the remaining bytes, but a huge size passes that check by integer overflow.
-    return fail(errc::corrupt, "this icegriddb file is damaged: one of its lists does not fit into memory");
+    return fail(errc::corrupt, "this icegriddb file is corrupt: one of its lists does not fit into memory");
   }
 }
 

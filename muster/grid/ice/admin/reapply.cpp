@@ -33,10 +33,12 @@ class change_applier {
     if (services != nullptr && !std::holds_alternative<catalog::report_check>(services->edit) &&
         !std::holds_alternative<catalog::judge_adapter>(services->edit)) {
       return fail(errc::unsupported,
-                  "a change of services depends on its caller's address, so that caller must repeat it");
+                  "this service change cannot be reapplied, because it depends on its caller's address; that caller "
+                  "must repeat it");
     }
     if (std::holds_alternative<catalog::put_token>(change) || std::holds_alternative<catalog::remove_token>(change)) {
-      return fail(errc::unsupported, "IceGrid's interface has no tokens; apply this change with --agent");
+      return fail(errc::unsupported,
+                  "tokens cannot be changed through IceGrid's interface; apply this change with --agent");
     }
     try {
       std::string old_proxy = replaced_proxy(change);

@@ -134,7 +134,8 @@ void registry_servant::handle_verdict(const result<verdict>& decision, session_h
   if (!decision) {
     host_->log().write(event{severity::warning, "permissions_verifier_failed"}
                            .with("user", request.user)
-                           .with("message", decision.error().message));
+                           .with("message", "the login was denied, because the permissions verifier failed: " +
+                                                decision.error().message));
     on_failed(to_permission_denied("internal server error"));
     return;
   }

@@ -110,7 +110,8 @@ void routed_session::handle_ping_outcome(const std::string& failure) {
 
 void routed_session::give_up(event warning, const std::string& reason) {
   if (std::exchange(has_ended_, true)) return;
-  ports_.log.write(warning.with("user", user_).with("message", reason));
+  ports_.log.write(
+      warning.with("user", user_).with("message", "a session through Glacier2 was closed, because " + reason));
   ports_.service.sessions().destroy(id_, [](const result<void>&) {});
   destroy_router_session(control_);
 }

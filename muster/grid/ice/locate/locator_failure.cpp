@@ -12,9 +12,10 @@ error explain_unreachable(const std::exception_ptr& exception) {
   try {
     std::rethrow_exception(exception);
   } catch (const Ice::ConnectionRefusedException&) {
-    return {errc::unavailable, "the connection was refused; check that it runs, and its host and port"};
+    return {errc::unavailable, "the connection was refused; check the host and port, and that the registry is running"};
   } catch (const Ice::ConnectionLostException&) {
-    return {errc::unavailable, "it closed the connection; check whether that port needs ssl, or a certificate"};
+    return {errc::unavailable,
+            "the peer closed the connection; check whether that port needs ssl or a client certificate"};
   } catch (const Ice::SocketException& failure) {
     return {errc::unavailable, std::generic_category().message(failure.error) + "; check its host and the network"};
   } catch (const Ice::DNSException& failure) {
@@ -37,7 +38,8 @@ error explain_unreachable(const std::exception_ptr& exception) {
     if (failure.reason.find("alert") != std::string::npos || failure.reason.find("certificate") != std::string::npos) {
       return {errc::permission_denied, "TLS refused a certificate; check IceSSL.CAs and IceSSL.CertFile"};
     }
-    return {errc::invalid_argument, "it speaks another protocol; check its port, and whether that is for tcp or ssl"};
+    return {errc::invalid_argument,
+            "that port speaks another protocol; check the port number, and whether it needs tcp or ssl"};
   } catch (const Ice::Exception&) {
     return {errc::unavailable, to_text(exception)};
   }

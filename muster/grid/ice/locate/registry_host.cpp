@@ -304,7 +304,9 @@ void registry_host::open_discovery() {
     // This is only a warning, because clients that are configured with the registry's address do not need discovery.
     log_.write(event{severity::warning, "discovery_unavailable"}
                    .with("endpoints", discovery.endpoints)
-                   .with("message", to_text(std::current_exception())));
+                   .with("message", fmt::format("this replica cannot answer multicast discovery ({}); fix multicast, "
+                                                "or set IceGrid.Registry.Discovery.Enabled=0",
+                                                to_text(std::current_exception()))));
     destroy(adapter);
   }
 }

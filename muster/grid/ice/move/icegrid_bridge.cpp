@@ -137,7 +137,9 @@ void icegrid_bridge::ping() {
   pinged_->findObjectByIdAsync(
       {"MusterReplica", locator_->ice_getIdentity().category},
       [note](const std::shared_ptr<Ice::ObjectPrx>&) {
-        note(/*is_muster=*/true, "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid");
+        note(/*is_muster=*/true,
+             "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid; set it to the stock master's new "
+             "port");
       },
       [note, connection = pinged_->ice_getCachedConnection()](const std::exception_ptr& failure) {
         try {

@@ -92,7 +92,8 @@ result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesyste
     out->repairs_ = *std::move(repairs);
     out->trouble_ = std::make_shared<const std::string>(
         out->notes_ ? not_read_yet
-                    : "this master was not imported from the running IceGrid, so it misses what registers there");
+                    : "this master was not imported from the running IceGrid, so it does not copy new registrations "
+                      "from there; see `muster db import --from-icegrid`");
     out->reporter_.post([keeper = out.get()] { keeper->keep_reporting(); });
   }
   if (out->notes_) out->follower_.post([keeper = out.get()] { keeper->keep_following(); });
@@ -158,10 +159,11 @@ void import_keeper::drop_settled_servers(import_notes& notes) {
 
 result<void> import_keeper::read_icegrid(import_notes& notes) {
   const auto unread = [](const error& cause) {
-    return fail(cause.code, "what is registered in IceGrid cannot be read: {}",
-                cause.code == errc::permission_denied
-                    ? "it refuses Muster.Registry.IceGrid.Username and Muster.Registry.IceGrid.Password"
-                    : cause.message);
+    return fail(
+        cause.code, "IceGrid's registrations cannot be read: {}",
+        cause.code == errc::permission_denied
+            ? "the login was rejected; check Muster.Registry.IceGrid.Username and Muster.Registry.IceGrid.Password"
+            : cause.message);
   };
   if (!session_) {
     auto session = admin_client::log_in(communicator_, admin_client::purpose::for_reading);
@@ -184,7 +186,8 @@ result<void> import_keeper::read_icegrid(import_notes& notes) {
     const auto* ours = state->view.state.find_application(theirs.descriptor.name);
     if (ours == nullptr || ours->info->revision != theirs.revision || ours->info->uuid != theirs.uuid) {
       return fail(errc::conflict,
-                  "application '{}' is not as it is in IceGrid; stop the master, and import again with --replace",
+                  "application '{}' differs between IceGrid and Muster; stop Muster's master, and repeat `muster db "
+                  "import` with --replace",
                   theirs.descriptor.name);
     }
   }
@@ -197,7 +200,7 @@ result<void> import_keeper::check_stock_master() const {
   const auto registry = Ice::uncheckedCast<IceGrid::LocatorPrx>(locator)->getLocalRegistry();
   if (registry && registry->ice_getIdentity().name != "Registry") {
     return fail(errc::conflict,
-                "Muster.Registry.IceGrid.Locator leads to a stock slave; give it only the master's new port");
+                "Muster.Registry.IceGrid.Locator leads to a stock slave; set it to the stock master's new port only");
   }
   const auto properties = read_stock_properties(*session_, "Master");
   const auto lines = properties ? lines_to_retire(*properties) : std::vector<std::string>{};
@@ -267,11 +270,11 @@ result<void> import_keeper::repeat_changes(dynamic_entries& last_read, const dyn
 
 result<void> import_keeper::propose(catalog::change change, const std::string& adapter) {
   const auto outcome = std::make_shared<std::promise<result<void>>>();
-  if (is_stopping_) return fail(errc::unavailable, "the replica stops");
+  if (is_stopping_) return fail(errc::unavailable, "the replica is stopping");
   service_.repeat_from_icegrid(std::move(change), adapter, [outcome](const auto& serial) {
-    outcome->set_value(
-        serial ? result<void>{}
-               : fail(serial.error().code, "a registration in IceGrid cannot be repeated: {}", serial.error().message));
+    outcome->set_value(serial ? result<void>{}
+                              : fail(serial.error().code, "a registration in IceGrid cannot be copied to Muster: {}",
+                                     serial.error().message));
   });
   return outcome->get_future().get();
 }

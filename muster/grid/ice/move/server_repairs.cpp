@@ -44,7 +44,11 @@ void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bo
     const bool has_failed = !runs && std::erase(seen.disabled, id) != 0;
     if (has_failed && can_register) {
       admin.enableServer(id, /*enabled=*/true);
-      log.write(event{severity::warning, "icegrid_server_enabled"}.with("server", id));
+      log.write(event{severity::warning, "icegrid_server_enabled"}
+                    .with("server", id)
+                    .with("message",
+                          "IceGrid disabled this server when it could not register during the migration, so Muster has "
+                          "enabled it again; check that it starts"));
     }
     if (runs || (has_failed && can_register)) std::erase(endangered, id);
   }
@@ -55,7 +59,11 @@ void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bo
     if (!has_id(seen.disabled, id)) {
       // Ignore a failure, because the server may not be running.
       admin.stopServerAsync(id, /*response=*/nullptr, [](const std::exception_ptr&) {});
-      log.write(event{severity::warning, "icegrid_server_disabled"}.with("server", id));
+      log.write(event{severity::warning, "icegrid_server_disabled"}
+                    .with("server", id)
+                    .with("message",
+                          "this disabled server became enabled in IceGrid, probably because its node restarted, so "
+                          "Muster has disabled it again and is stopping it"));
       seen.disabled.push_back(id);
     }
     std::erase(forgotten, id);

@@ -33,9 +33,12 @@ void node_listener::send(node_protocol::link_id link, const node_protocol::to_no
 void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPtr& connection, byte_view encoded) {
   auto message = node_protocol::decode_to_replica(encoded);
   if (!message) {
-    log_.write(event{severity::warning, "node_message_unreadable"}
-                   .with("address", remote_address(connection))
-                   .with("message", message.error().message));
+    log_.write(
+        event{severity::warning, "node_message_unreadable"}
+            .with("address", remote_address(connection))
+            .with("message", fmt::format("a node's message cannot be decoded ({}), so its connection is closed; if the "
+                                         "node's version differs from this replica's, upgrade the older one",
+                                         message.error().message)));
     return close(link);
   }
   trust::peer origin;

@@ -224,8 +224,9 @@ std::string replica_search::describe_failure(const failed_attempt& attempt) cons
                        instance_name_);
   } catch (const Ice::SecurityException& refusal) {
     if (!is_about_authority(refusal.reason)) return to_text(failure);
-    return fmt::format("this machine's certificate is from another authority than the replica's ({})",
-                       to_text(failure));
+    return fmt::format(
+        "this machine's certificate is from another authority than the replica's ({}); issue both from the same CA",
+        to_text(failure));
   } catch (const Ice::ConnectionLostException&) {
     // Under TLS 1.3, a caller whose certificate is refused sees only that the connection ends.
     if (!requires_tls_) return to_text(failure);

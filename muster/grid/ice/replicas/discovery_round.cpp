@@ -94,7 +94,9 @@ void replica_transport::discovery_round::start(const std::vector<replication::re
   try {
     ask_default_locator();
   } catch (const Ice::LocalException& exception) {
-    transport_->log_.write(event{severity::warning, "replica_search_failed"}.with("message", exception.what()));
+    transport_->log_.write(event{severity::warning, "replica_search_failed"}.with(
+        "message",
+        fmt::format("the search for other replicas failed ({}); check Ice.Default.Locator", exception.what())));
   }
   update([this] { --awaited_; });
 }
@@ -180,7 +182,10 @@ void replica_transport::discovery_round::handle_locator(std::size_t number, sour
       is_trusted || !outcome->answer ? outcome->answer : apply_tls_requirement(outcome->answer, origin);
   if (!internal || internal->ice_getEndpoints().empty()) {
     return update([&] {
-      ledger_.handle_locator_failure(number, {outcome->address.text(), "it names no usable internal endpoint"});
+      ledger_.handle_locator_failure(
+          number,
+          {outcome->address.text(),
+           "the replica there publishes no usable internal endpoint; check its IceGrid.Registry.Internal.Endpoints"});
     });
   }
   const auto key = ask_replica(internal, way);
@@ -336,9 +341,10 @@ void replica_transport::discovery_round::forget_strangers() {
     for (const auto& replica : way.recorded) {
       if (!way.is_configured) transport_->service().forget_replica(replica);
       log_once(passed_over(), fmt::format("replica '{}'", replica.name),
-               fmt::format("database {} answers at its address{}", database,
-                           way.is_configured ? "; unless it has lost its data, take that out of Ice.Default.Locator"
-                                             : ", which is forgotten"));
+               fmt::format("the unrelated database {} answers at its address{}", database,
+                           way.is_configured
+                               ? "; unless that replica has lost its data, remove the address from Ice.Default.Locator"
+                               : ", so this replica forgets that address"));
     }
   }
 }

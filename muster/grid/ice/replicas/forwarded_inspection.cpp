@@ -38,7 +38,8 @@ void replica_transport::inspect(replication::peer_id slave, const node_protocol:
   const auto on_failure = [done](const std::exception_ptr& failure) {
     const auto cause = to_error(failure);
     done(fail(errc::outcome_unknown, "{}",
-              cause.code == errc::incompatible ? "the replica's version cannot serve facets or files" : cause.message));
+              cause.code == errc::incompatible ? "the replica's version cannot serve facets or files; upgrade it"
+                                               : cause.message));
   };
   const auto on_reply = [done](const replica_servant::byte_range& reply) {
     done(decode_inspection_result(to_view(reply)));

@@ -43,12 +43,14 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
     const auto session = is_for_master ? replica.master_peer() : replica.slave_peer(named);
     auto link = session ? self->find(*session) : nullptr;
     if (!link && is_for_master) {
-      return done(api::to_response({errc::not_master, "this replica reaches no master, so nothing can be changed"}));
+      return done(api::to_response(
+          {errc::not_master, "this replica reaches no master, so nothing can be changed; see `muster status`"}));
     }
     if (!link) link = self->find(named, replica.history());
     if (!link) {
-      return done(api::to_response({errc::not_master, fmt::format("'{}' reaches no replica named '{}' that has data",
-                                                                  self->options_.replica_name, named)}));
+      return done(api::to_response(
+          {errc::not_master, fmt::format("'{}' reaches no replica named '{}' that has data; see `muster replicas list`",
+                                         self->options_.replica_name, named)}));
     }
     const auto receiver = is_for_master ? "the master" : fmt::format("replica '{}'", named);
     const auto on_failure = [done, receiver](const std::exception_ptr& failure) {
@@ -100,11 +102,13 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
   const api::request asked{std::move(method), std::move(target), std::move(body)};
   const bool is_addressed =
       transport->is_replica(link->id()) && api::replica_named_by(asked) == transport->options().replica_name;
-  transport->service().with_replica(
-      [transport, sender, asked, done, is_addressed, from = link->id()](const replication::replica& replica) {
-        if (is_addressed || replica.is_active_slave(from)) return transport->routes()(sender, asked, done);
-        done(api::to_response({errc::unavailable, "only an active slave of this master may pass a request on"}));
-      });
+  transport->service().with_replica([transport, sender, asked, done, is_addressed,
+                                     from = link->id()](const replication::replica& replica) {
+    if (is_addressed || replica.is_active_slave(from)) return transport->routes()(sender, asked, done);
+    done(api::to_response(
+        {errc::unavailable,
+         "the request was forwarded by a replica that is not an active slave of this master; send it to the master"}));
+  });
 }
 
 }  // namespace muster::ice

@@ -349,7 +349,9 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
   if (!message) {
     log_.write(event{severity::warning, "replica_message_unreadable"}
                    .with("peer", connection->toString())
-                   .with("message", message.error().message));
+                   .with("message", fmt::format("a replica's message cannot be decoded ({}), so its connection is "
+                                                "closed; compare the replicas' versions",
+                                                message.error().message)));
     link->close();
     return;
   }
