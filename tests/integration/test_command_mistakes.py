@@ -79,7 +79,7 @@ class LocatorTest(NodeTest):
         right = self.grid.locator_of(slave)
         for locator, remedy in (("localhost:4061", "write it as"), ("localhost", "write it as"),
                                 ("a/Locator:tcp -p x", "write it as"), ("Other" + right, "IceGrid.InstanceName"),
-                                (f"a/Locator:tcp -h 127.0.0.1 -p {free_port()}", "check that it runs"),
+                                (f"a/Locator:tcp -h 127.0.0.1 -p {free_port()}", "that the registry is running"),
                                 (right, "muster replicas promote")):
             text = muster("app", "remove", "shop", "--locator", locator, status=1)
             self.assertRegex(text, rf"\A.*{remedy}.*\n\Z")

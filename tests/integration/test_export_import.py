@@ -199,13 +199,13 @@ class TextTest(TransferTest):
     def test_a_wrong_size_in_a_file_of_icegriddb_is_refused_without_a_crash(self) -> None:
         header = b"\x07IceGrid" + (30708).to_bytes(4, "little")  # Ice 3.7.8
         self.file.write_bytes(header + bytes(5) + b"more")
-        self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
+        self.assertIn("is corrupt", muster("db", "import", self.file, self.master.database, status=1))
         # The next file announces a list of 2**30 entries. Allocating it fails, which is fatal under a sanitizer.
         if not IS_SANITIZED:
             self.file.write_bytes(header + b"\x00\xff" + (2**30).to_bytes(4, "little"))
             result = run("prlimit", f"--as={2**32}", MUSTER, "db", "import", self.file, self.master.database)
             self.assertEqual(result.returncode, 1)
-            self.assertIn("is damaged", result.stderr)
+            self.assertIn("is corrupt", result.stderr)
 
     def test_a_locator_that_is_not_a_proxy_is_refused_with_the_expected_syntax(self) -> None:
         for locator, cause in (("127.0.0.1:1", "<instance>/Locator"), ("tcp -h 127.0.0.1 -p 1", "<instance>/Locator"),

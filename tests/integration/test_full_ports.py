@@ -20,7 +20,8 @@ class FullPortTest(unittest.TestCase):
         self.callers = self.enterContext(HangingCallers())
 
     def assert_bounded(self, name, request_mib):
-        self.agent.wait_log(f'event=port_full port={name} message="its unfinished requests exceed {BUDGET_MIB} MiB')
+        self.agent.wait_log(
+            f'event=port_full port={name} message="the port\'s unfinished requests exceed {BUDGET_MIB} MiB')
         # The deadlines would close all of them, so some must be left.
         left = wait_until(lambda: (count := self.callers.still_open()) * request_mib <= BUDGET_MIB and [count],
                           "the port holds no more than its limit")[0]
@@ -57,7 +58,8 @@ class FullPortTest(unittest.TestCase):
 
     def test_a_port_with_too_many_connections_says_so(self):
         self.callers.add(self.agent.dns_port, 513, b"")
-        self.agent.wait_log('event=port_full port=Muster.Agent.Dns.Endpoint message="it has its limit of 512')
+        self.agent.wait_log(
+            'event=port_full port=Muster.Agent.Dns.Endpoint message="the port has reached its limit of 512')
 
 
 if __name__ == "__main__":

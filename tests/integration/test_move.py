@@ -288,7 +288,7 @@ class StatusTest(MoveTest):
     def test_an_application_that_has_changed_in_icegrid_shows(self) -> None:
         self.begin_move()
         self.grid.admin(self.stock).syncApplication(shop(server("added")))
-        self.wait_status("application 'app' is not as it is in IceGrid")
+        self.wait_status("application 'app' differs between IceGrid and Muster")
 
 
 class ImportTest(MoveTest):

@@ -73,7 +73,7 @@ class StrangerTest(NodeTest):
         self.start_stranger_at(former)
         for _ in range(2):
             self.master.start(**{"Ice.Default.Locator": self.grid.locator})
-            self.master.wait_log("take that out of Ice.Default.Locator")
+            self.master.wait_log("remove the address from Ice.Default.Locator")
             self.master.stop()
 
     def test_the_node_follows_a_new_grid_at_the_endpoint_that_its_configuration_names(self):

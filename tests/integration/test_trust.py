@@ -59,7 +59,7 @@ class CertificateTest(unittest.TestCase):
     def test_a_folder_may_have_the_certificate_of_the_same_authority_but_not_of_another(self):
         muster("tls", "authority", self.machine)
         before = {file: file.read_bytes() for file in self.machine.iterdir()}
-        self.assertIn("belongs to another authority", self.issue(status=1))
+        self.assertIn("belongs to another CA", self.issue(status=1))
         self.assertEqual({file: file.read_bytes() for file in self.machine.iterdir()}, before)
         shutil.copy(self.authority / "ca.pem", self.machine)
         self.issue()
@@ -81,7 +81,7 @@ class CertificateTest(unittest.TestCase):
         self.issue("--days", "0", status=2)
         muster("tls", "authority", self.folder / "other")
         shutil.copy(self.folder / "other/ca-key.pem", self.authority)
-        self.assertIn("not an authority's certificate for the key", self.issue(status=1))
+        self.assertIn("not a CA certificate, or does not match the key", self.issue(status=1))
         shutil.rmtree(self.authority)
         self.assertIn("muster tls authority", self.issue(status=1))
         self.assertFalse(self.machine.exists())

@@ -280,10 +280,10 @@ result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor
 result<api::response> admin_client::call(const api::request& asked) const {
   const int change_timeout_ms = api::waits_for_servers(asked.target) ? -1 : deployment_timeout_ms;
   const int timeout_ms = asked.method == "GET" ? login_timeout_ms : change_timeout_ms;
-  const auto api_proxy = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
+  const auto facet = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
   try {
     api::response answer;
-    answer.status = static_cast<unsigned>(api_proxy->call(asked.method, asked.target, asked.body, answer.body));
+    answer.status = static_cast<unsigned>(facet->call(asked.method, asked.target, asked.body, answer.body));
     return answer;
   } catch (const Ice::FacetNotExistException&) {
     return fail(errc::incompatible, "this command needs a registry that runs Muster 0.2 or later");
@@ -292,8 +292,7 @@ result<api::response> admin_client::call(const api::request& asked) const {
   } catch (const Ice::ObjectNotExistException&) {
     return fail(errc::unavailable, "the session with the registry has ended; run the command again");
   } catch (const Ice::Exception&) {
-    if (const auto connection = api_proxy->ice_getCachedConnection())
-      connection->close(Ice::ConnectionClose::Forcefully);
+    if (const auto connection = facet->ice_getCachedConnection()) connection->close(Ice::ConnectionClose::Forcefully);
     return fail(errc::outcome_unknown, "the registry has not answered: {}", to_text(std::current_exception()));
   }
 }
