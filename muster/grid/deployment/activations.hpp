@@ -45,7 +45,7 @@ class activations {
     instant doubled_at{};
     instant first_active_at{instant_never};
     instant node_first_awaited_at{instant_never};
-    duration longest_start{};  ///< of the candidates that have become active during the search
+    duration longest_start{};  ///< the longest start time among the candidates that became active
     name_set tried_adapters{};
     std::vector<ticket> callers{};
   };
@@ -62,7 +62,7 @@ class activations {
   grid_state_builder& grid_;
   node_requests& requests_;
   by_name<activation> running_;  ///< the activations in progress, by adapter id
-  /// By the id of the adapter or replica group, and the chosen candidates.
+  /// The key is the id of the adapter or replica group, together with the chosen candidates.
   std::map<std::pair<std::string, std::vector<std::string>>, search> searches_;
   std::size_t waiting_locates_{0};
 };

@@ -155,7 +155,8 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
     if (before != nullptr && after != nullptr && *before != *after) update.is_live[after->id] = style.is_live;
   }
   if (!subscribers_.contains(node)) {
-    // The caller waits for a node that is about to connect, and takes its first confirmation for the review.
+    // If the node is about to subscribe, the caller waits for it, and treats its first confirmation as the result of
+    // the review. So the node's first assignment must include the review.
     for (const auto& [before, after] : changes) {
       if (after == nullptr || !style.is_reviewed || !grid_.presence_of(node)) continue;
       update.is_live[after->id] = style.is_live;
@@ -202,7 +203,7 @@ name_set assignments::settle_kept_servers(const catalog::state& before) {
       const auto* application = state.find_application(owner);
       if (!has_changed(owner) && !has_changed(application_name)) continue;
       const bool has_moved = server != nullptr && server->entry.node != name;
-      // A later step may deploy the server as it is kept.
+      // Leave the server alone during a rollout: a later step may deploy the version that the node already runs.
       if (application != nullptr && application->rollout && !has_moved) continue;
       server == nullptr || has_moved ? update.message.dropped.push_back(id) : add_server(update, server->entry);
     }

@@ -15,7 +15,7 @@
 
 namespace muster::deployment {
 
-/// Consecutive changes of the catalog; by default none.
+/// A range of consecutive catalog changes. The default range is empty.
 struct serial_range {
   std::uint64_t first{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t last{0};
@@ -26,7 +26,7 @@ struct serial_range {
   }
 };
 
-/// Says that a node has carried out an assignment, which belonged to these changes.
+/// A node's confirmation that it has carried out the assignment for `changes`.
 struct confirmation {
   serial_range changes{};
   std::vector<std::string> failures{};
@@ -60,7 +60,8 @@ class assignments {
   /// Forgets the removals that are held for the change with this serial, and returns whether there were any. Tells the
   /// nodes a second time to drop the removed servers, which makes each node log a warning that it keeps their data.
   bool cancel_removals(std::uint64_t serial);
-  /// Call it when this replica is not the master that has made the earlier changes.
+  /// Forgets the removals and updates that nodes have yet to receive. Call it when this replica is no longer the master
+  /// that made those changes.
   void forget_own_changes() noexcept {
     removals_.clear();
     missed_.clear();
@@ -70,8 +71,8 @@ class assignments {
   /// is always true for a node that is not subscribed.
   [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes,
                                     const update_style& style);
-  /// Tells nodes what becomes of their `missing_changes::kept_servers`, if an operator has changed that application
-  /// since `before`. Returns these nodes.
+  /// A node may keep servers that a former master deployed (`missing_changes::kept_servers`). If such a server's
+  /// application has changed since `before`, tells the node to update or drop the server. Returns the nodes told.
   name_set settle_kept_servers(const catalog::state& before);
   /// Call it when a client allocates or releases the server. Resends the server's plan if `activation="session"`.
   void handle_owner_changed(const std::string& server);
@@ -82,7 +83,7 @@ class assignments {
   void send_withheld();
 
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
-  /// True until the node has confirmed all that belongs to the change with this serial.
+  /// True until the node has confirmed all assignments for the change with this serial.
   [[nodiscard]] bool is_pending(const std::string& node, std::uint64_t serial) const;
   /// True until the node has confirmed the removals of the change with this serial.
   [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
@@ -100,7 +101,8 @@ class assignments {
     confirmation expected{};
     live_flags is_live{};
     std::vector<std::string> reviewed{};
-    std::vector<const descriptor::server_entry*> to_restart{};  ///< only their properties change, and not live
+    /// Servers whose only change is a non-live change of properties.
+    std::vector<const descriptor::server_entry*> to_restart{};
   };
 
   struct unconfirmed_assignment {
@@ -117,11 +119,13 @@ class assignments {
   };
 
   [[nodiscard]] bool must_withhold(const descriptor::server_entry& server) const;
-  /// Adds the server to the draft, unless it is withheld, or is not reviewed and has the plan of `old_entry`.
+  /// Adds the server to the draft. Skips a withheld server. Also skips a server whose plan is the same as for
+  /// `old_entry`, unless the update is a review.
   void add_server(draft& update, const descriptor::server_entry& server,
                   const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);
-  /// A node with version 2 of the protocol delivers all properties live.
+  /// Restarts a server with explicit requests, because a node with protocol version 2 never restarts a server for
+  /// changed properties.
   void restart_by_request(const descriptor::server_entry& server);
   void remember_missed(const std::string& node, const live_flags& is_live);
   /// Adds the node's released removals to the message. If the message drops servers (takes them off the node), also
@@ -133,7 +137,8 @@ class assignments {
   node_sessions& sessions_;
   const grid_state_builder& grid_;
   by_name<std::deque<unconfirmed_assignment>> subscribers_;
-  by_name<by_name<serial_range>> withheld_;  ///< by node and server: the changes that wait for it; no map is empty
+  /// For each node and withheld server, the changes that wait for that server. No inner map is empty.
+  by_name<by_name<serial_range>> withheld_;
   by_name<live_flags> missed_;        ///< by node: the changes that it may have missed while it was not subscribed
   by_name<name_set> missed_reviews_;  ///< by node: the servers to review once it subscribes
   by_name<std::vector<pending_removal>> removals_;  ///< by node

@@ -30,7 +30,7 @@ struct active_node final : catalog::counted<active_node> {
   node_protocol::load_averages load;
   std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
   std::optional<bool> runs_programs;                       ///< a node of release 0.2.0 does not say
-  bool may_run_programs{true};                             ///< by its certificate
+  bool may_run_programs{true};                             ///< whether the node's certificate allows it to run programs
   std::uint32_t protocol_version;
 };
 
@@ -60,7 +60,8 @@ using reported_server_map = catalog::persistent_map<catalog::by_id<reported_serv
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
 struct grid_state {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
-  /// The nodes that have been active since this replica started, as they were at first or after an upgrade.
+  /// The nodes that have been active since this replica started. An entry is updated only when the node's protocol
+  /// version changes.
   catalog::persistent_map<catalog::by_id<active_node>> seen_nodes;
   /// The servers that active nodes have reported. A server is listed only if its application deploys it on the node
   /// that has reported it.
@@ -70,16 +71,16 @@ struct grid_state {
   locator::activity activity;  ///< the part of the reports that locate requests need
   /// The servers that client sessions have allocated. Empty on a slave.
   catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
-  // By the names of nodes, which need not have a session. Each is a sentence for the operator.
+  // Problem texts for the operator, by node name. The node need not have a session.
   catalog::named_map<std::string> complaints;  ///< see `node_protocol::complaint`
   catalog::named_map<std::string> rivals;      ///< a second process has lately claimed the node's name
-  /// By the names of nodes with a session.
+  /// For each node with a session, the changes that the node has seen and this replica lacks.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
-  /// Likewise: the revocations that each has confirmed. Those that equal `revoked` share it. Null for a
-  /// node that is too old to obey them, while there are any.
+  /// For each node with a session, the revocations that it has stored. A list that equals `revoked` shares that
+  /// pointer. If there are revocations and the node is too old to enforce them, its entry is null.
   catalog::named_map<std::shared_ptr<const trust::revocations>> stored_revocations;
-  std::shared_ptr<const trust::revocations> revoked;      ///< this replica's, when a node has last confirmed any
-  catalog::named_map<node_protocol::usage_report> usage;  ///< by the names of nodes with a session
+  std::shared_ptr<const trust::revocations> revoked;      ///< this replica's list at the time of the last confirmation
+  catalog::named_map<node_protocol::usage_report> usage;  ///< the latest report of each node with a session
 
   /// Null until the node has measured the server's present process.
   [[nodiscard]] const node_protocol::server_usage* usage_of(const reported_server& server) const {

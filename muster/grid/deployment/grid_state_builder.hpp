@@ -31,10 +31,10 @@ class grid_state_builder {
   void handle_silence(const std::string& node, bool is_silent);
   /// The node's session has ended.
   void handle_ended(const std::string& node);
-  /// An empty text ends the complaint.
+  /// Records a problem that a node reports. An empty text clears it.
   void handle_complaint(const std::string& node, const std::string& text);
   void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
-  /// The node has stored these.
+  /// Records which revocations the node has stored.
   void handle_revocations(const std::string& node, trust::revocations stored);
   /// `shared_state::revoked` has changed.
   void handle_revoked_changed();
@@ -42,7 +42,7 @@ class grid_state_builder {
   void handle_applications_changed();
   /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
-  /// Until then, or until it is active, a replica group's other members are preferred to this server.
+  /// Makes replica groups prefer their other members to this server, until `time` or until the server is active.
   void avoid_until(const std::string& server, instant time);
   void tick();
 
@@ -84,7 +84,7 @@ class grid_state_builder {
   shared_state& shared_;
   by_name<connected_node> nodes_;
   by_name<instant> awaited_;     ///< by node: the time when the wait for its first report ends
-  by_name<instant> unreported_;  ///< the nodes that have called without a report, and until when that counts
+  by_name<instant> unreported_;  ///< nodes that connected but sent no report, and when each entry expires
   by_name<instant> avoided_;     ///< by server: see `avoid_until`
   by_name<instant> complaint_ends_;
   by_name<instant> rivalry_ends_;

@@ -27,7 +27,8 @@ bool is_registration(const node_protocol::command& command) {
   return std::holds_alternative<node_protocol::register_process>(command);
 }
 
-// The node decides how long these take, and they are safe to repeat.
+// Whether the command is part of a rolling update. The node decides how long such a command takes, and it is safe to
+// retry.
 bool is_step_of_update(const node_protocol::command& command) {
   return std::holds_alternative<node_protocol::withdraw_server>(command) ||
          std::holds_alternative<node_protocol::prove_server>(command);
@@ -103,7 +104,7 @@ void node_requests::advance_all(const std::string& node, queue& requests) {
 bool node_requests::advance(const std::string& node, pending_request& entry) {
   const auto presence = grid_.presence_of(node);
   const bool is_responsive = presence == node_presence::responsive;
-  // A node that is being reloaded forgets its requests. Those of clients, servers and updates are safe to repeat.
+  // A node forgets its requests when it is reloaded, so resend those that are safe to retry.
   if (const auto& command = entry.request.content; entry.is_sent && presence == node_presence::awaited) {
     entry.is_sent = !is_registration(command) && !is_step_of_update(command) &&
                     !std::holds_alternative<node_protocol::check_start>(command) &&

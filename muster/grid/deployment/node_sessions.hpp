@@ -36,7 +36,7 @@ class node_sessions {
     virtual void on_opened(const connecting_node& node) = 0;
     virtual void on_silence_changed(const std::string& node, bool is_silent) = 0;
     virtual void on_ended(const std::string& node) = 0;
-    /// A second process was refused because the node lives.
+    /// A second process with the node's name was rejected, because the node is still alive.
     virtual void on_rival_refused(const std::string& node, const std::string& text) = 0;
   };
 

@@ -159,13 +159,14 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
     report.runs_programs = false;
     report.servers.clear();
   }
-  // A node that does not say is too old to run none.
+  // An old node does not report `runs_programs`, and always runs programs.
   if (is_first_report) shared_.effects.news.push_back({node, origin, report.runs_programs.value_or(true)});
   if (const auto outcome = grid_.handle_report(node, std::move(report)); !outcome) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);
   } else if (is_first_report) {
-    grid_.handle_complaint(node, /*text=*/{});  // it may have joined this grid; otherwise it complains again
+    // The node may have joined this grid since it reported a problem. If not, it reports the problem again.
+    grid_.handle_complaint(node, /*text=*/{});
     requests_.handle_presence_changed(node);
   }
 }

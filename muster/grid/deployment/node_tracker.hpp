@@ -27,11 +27,12 @@ class node_tracker final : private node_sessions::observer {
   /// tracker follows the nodes as they carry out the change, and then lets them delete the data of removed servers. A
   /// change counts as this replica's own if both calls show a master that accepts changes, in the same term.
   void handle_replica_state(replica_state current, instant now);
-  /// Applies to this replica's own changes until the next call. Meanwhile only `style.application` may change.
+  /// Sets how nodes carry out this replica's own changes, until the next call. Meanwhile, only the application
+  /// `style.application` may be changed.
   void set_update_style(update_style style) { next_style_ = std::move(style); }
-  /// The nodes disable these servers when they get them.
+  /// Sets the servers that were disabled in an imported IceGrid. Each node disables them when they are assigned.
   void set_disabled_by_import(name_set servers) { shared_.disabled_by_import = std::move(servers); }
-  /// Call it only where the grid has roles.
+  /// Sends the revocations to all nodes. Call it only if the grid's certificates have roles.
   void set_revocations(const trust::revocations& list);
   void handle_message(node_protocol::link_id link, trust::peer origin, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);

@@ -37,15 +37,15 @@ struct options {
   duration replication_timeout{std::chrono::seconds{2}};
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
   duration activation_doubling_interval{std::chrono::seconds{2}};
-  /// If another member of the group is active, a locate request waits for the members that the policy has chosen only
-  /// until it has waited `member_timeout`, and that other member has been active for as long as it took to start,
-  /// within these two limits. Servers that start slowly also differ by more.
+  /// These limit how long a locate request waits for the chosen members of a group while another member is active. The
+  /// request gives up when `member_timeout` has passed, and the other member has been active for a *lag*. The lag is
+  /// that member's start time, clamped to these bounds, because the start times of slow servers vary more.
   duration member_timeout{std::chrono::seconds{2}};
   duration member_lag_min{std::chrono::seconds{1}};
   duration member_lag_max{std::chrono::seconds{5}};
   /// For this long after a server has failed to start, locate requests prefer the other members of its replica group.
   duration failure_pause{std::chrono::seconds{5}};
-  /// A node's complaint, and the refusal of its rival, are shown for this long unless they recur.
+  /// How long a problem that a node reports, or a duplicate node name, is shown unless it recurs.
   duration note_lifetime{std::chrono::seconds{60}};
 
   std::size_t nodes_max{10'000};
@@ -55,7 +55,7 @@ struct options {
   std::size_t requests_max{20'000};          ///< unanswered requests, for each node
   std::size_t waiting_locates_max{100'000};  ///< locate requests that wait for a server to start
 
-  bool is_moving{false};  ///< from IceGrid, which may still have the nodes that are not active here
+  bool is_moving{false};  ///< a migration is in progress, so inactive nodes may still belong to IceGrid
 };
 
 }  // namespace muster::deployment

@@ -25,12 +25,12 @@ struct finished_activation {
   duration elapsed{};
 };
 
-/// A node has opened a session, or has said something about itself.
+/// Facts that the replica has learned about a node, when its session opened or from a later message.
 struct node_news {
   std::string node;
   trust::peer origin;
   std::optional<bool> runs_programs{};
-  trust::revocations revoked{};  ///< those that it has stored, and this replica lacks
+  trust::revocations revoked{};  ///< the revocations that the node has stored and this replica lacks
 };
 
 /// The effects of the `node_tracker`. The code that calls `poll_ready` must perform them in the order of these

@@ -67,7 +67,7 @@ std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& 
   const auto* application = state.find_application(old_entry.application);
   // `owned` is the part of the application that is in effect. Its `problems` report the entries that were left out.
   if (application != nullptr && !application->owned->problems.empty()) return {};
-  if (application != nullptr && application->rollout) return {};  // it may be undone
+  if (application != nullptr && application->rollout) return {};  // the rollout may still be undone
   const auto* current = state.find_server(old_entry.id);
   if (current == nullptr) return {{.server = old_entry.id}};
   if (current->entry.node != old_entry.node || !current->entry.problem.empty()) return {};

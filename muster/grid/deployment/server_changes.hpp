@@ -17,7 +17,8 @@ struct server_change {
 [[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
                                                                   const catalog::state& after);
 
-/// `before` as if the rollouts that `after` has ended had never begun. What an update removes is measured from there.
+/// Returns `before` without the rollouts that have ended in `after`. This is the baseline for finding the servers that
+/// a rolling update has removed.
 [[nodiscard]] catalog::state without_ended_rollouts(const catalog::state& before, const catalog::state& after);
 
 /// Adds the servers of this application that `changes` lacks, each with `before` equal to `after`.

@@ -10,12 +10,12 @@
 
 namespace muster::deployment {
 
-/// Something in a descriptor that an old node would ignore, so that it would start the server wrongly.
+/// A descriptor feature that an old node would ignore, so that it would start the server incorrectly.
 struct server_feature {
-  std::string_view name;  ///< it follows an article in messages
+  std::string_view name;  ///< for messages, which put an article before it
   bool (*is_used_by)(const descriptor::server_entry&);
-  std::uint32_t protocol_version;  ///< of the first nodes that have it
-  catalog::release release;        ///< of the first replicas that keep it from older nodes
+  std::uint32_t protocol_version;  ///< the first version of the node protocol that supports the feature
+  catalog::release release;        ///< the first release whose replicas withhold such servers from older nodes
 };
 
 /// Oldest first.
@@ -26,7 +26,7 @@ inline constexpr auto server_features = std::to_array<server_feature>({
      catalog::release_with::named_ports},
 });
 
-/// Null if a node of this version can run the server.
+/// Returns a feature that the server needs and a node of this protocol version lacks, or null.
 [[nodiscard]] inline const server_feature* missing_feature(const descriptor::server_entry& server,
                                                            std::uint32_t protocol_version) {
   for (const auto& feature : server_features) {

@@ -32,7 +32,7 @@ struct shared_state {
   instant now{};
   ready effects{};
   name_set disabled_by_import{};                        ///< see `server_notice::disabled`
-  std::shared_ptr<const trust::revocations> revoked{};  ///< null unless the grid has roles
+  std::shared_ptr<const trust::revocations> revoked{};  ///< null unless the grid's certificates have roles
 
   void send(node_protocol::link_id link, node_protocol::to_node message) {
     effects.messages.push_back({link, std::move(message)});

@@ -10,7 +10,7 @@ struct update_style {
   bool is_live{false};  ///< a server keeps running if only its properties change, and gets the new values
   /// The nodes also check the application's unchanged servers; see `node_protocol::update_notice`.
   bool is_reviewed{false};
-  bool keeps_data{false};  ///< of the servers that the change removes
+  bool keeps_data{false};  ///< the nodes keep the data of the servers that the change removes
 };
 
 }  // namespace muster::deployment

@@ -17,7 +17,8 @@ bool has_decision(steps terms) noexcept {
                              [](const lineage_step& step) { return step.term.origin() == term_origin::decision; });
 }
 
-/// A term without changes vanishes when the next one begins, so `own` may have had a decision and gone on from it.
+/// Whether `other` has a term of `term_origin::decision` that `own` has never had. A term without changes is removed
+/// when the next term begins, so a term that `own` may have removed in this way does not count.
 bool overrules(const history& other, const history& own) noexcept {
   auto terms = terms_apart(other, own);
   const auto own_terms = terms_apart(own, other);
@@ -72,7 +73,8 @@ comparison compare(const history& own, const history& other) noexcept {
   if (is_copy_of(other, own)) out.copy = copy_side::other;
   if (is_copy_of(own, other)) out.copy = copy_side::own;
   out.shortfall = shortfall_of(own, other, out);
-  // Of two decisions that do not know each other, the one in the lower term may well be the older.
+  // If each history has a decision that the other lacks, the one in the lower term may be the older, so it must not
+  // overrule.
   if (out.overrules && out.relation != relation::successor && overrules(own, other)) {
     out.overrules = false;
     if (out.shortfall == shortfall::given_up) out.shortfall = shortfall::by_promotion;

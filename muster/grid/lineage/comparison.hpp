@@ -6,30 +6,31 @@
 
 namespace muster::replication {
 
-/// How another history is related to one's own. The names describe the other one.
+/// How another history relates to the local one. Each name describes the other history.
 enum class relation : std::uint8_t {
-  other_database,  ///< or one of the two has no database
+  other_database,  ///< the databases differ, or one of the histories has none
   // Both have the same terms:
   same,
   behind,
   ahead,
   // Their last terms differ:
-  predecessor,  ///< it has a lower number
-  successor,    ///< it has a higher number
-  rival,        ///< it has the same number: two masters have begun independently
+  predecessor,  ///< the other history's last term has a lower number
+  successor,    ///< the other history's last term has a higher number
+  rival,        ///< the numbers are equal: two masters have started independently
 };
 
-/// Which of two histories differs from the other only by terms that restored or cloned copies have begun. If both do,
-/// the one that two replicas have gone on with is the *original*. The numbers of a copy's terms prove nothing.
+/// Which of two histories is a *copy*: all terms that only it has were begun on a restored or cloned database. If that
+/// holds for both, the one whose own terms were replicated is the *original*. A higher term number does not make a copy
+/// authoritative.
 enum class copy_side : std::uint8_t { neither, own, other };
 
-/// Why the other history lacks changes of one's own. The changes that a copy has taken alone do not count.
+/// Why the other history lacks changes of the local one. The unreplicated changes of a copy do not count.
 enum class shortfall : std::uint8_t {
   none,
-  lag,           ///< it may yet get them
+  lag,           ///< the other history is behind, and may still catch up
   by_copy,       ///< a copy has begun a term without them
-  by_promotion,  ///< a replica was promoted without them, and no force `overrules` them
-  given_up,      ///< by force or an import, or by a takeover, which drops only what was never acknowledged
+  by_promotion,  ///< a replica was promoted without them, and no forced term `overrules` them
+  given_up,      ///< they were discarded by force, an import, or a failover (only unacknowledged ones)
 };
 
 struct comparison {
@@ -37,12 +38,12 @@ struct comparison {
   copy_side copy{copy_side::neither};
   replication::shortfall shortfall{shortfall::none};
   serial fork{};  ///< the last change that both have
-  /// The other history has a term of `term_origin::decision` that one's own lacks. If both have such a term, only the
-  /// one that ends in the higher term overrules.
+  /// The other history has a term of `term_origin::decision` that the local one lacks. If each has such a term, only
+  /// the history with the higher last term overrules.
   bool overrules{false};
 
   [[nodiscard]] bool has_same_database() const noexcept { return relation != relation::other_database; }
-  /// The other history has a later term, which a copy has not merely begun by itself.
+  /// Whether the other history has a later term, and is not merely a restored or cloned copy.
   [[nodiscard]] bool is_successor() const noexcept {
     return relation == relation::successor && copy != copy_side::other;
   }
@@ -53,7 +54,7 @@ struct comparison {
   friend bool operator==(const comparison&, const comparison&) = default;
 };
 
-/// Replicas and nodes decide by this function whom to follow and to believe.
+/// Compares two histories. Replicas and nodes use the result to decide which replica is authoritative.
 [[nodiscard]] comparison compare(const history& own, const history& other) noexcept;
 
 /// Whether two replicas hold a change of a term that `own` has and `other` lacks.

@@ -17,10 +17,9 @@ using serial = strong<struct serial_tag, std::uint64_t>;
 
 [[nodiscard]] constexpr serial next(serial from) noexcept { return serial{from.value() + 1}; }
 
-/// How a term has begun. The value is the version of the term's UUID, so it passes through releases that do not know
-/// it.
+/// How a term began. The value is stored in the version field of the term's UUID, so older releases preserve it.
 enum class term_origin : std::uint8_t {
-  decision = 4,   ///< with a new database, by force or by an import; also all that a release before 0.5.0 does not mark
+  decision = 4,   ///< by a new database, force or an import; also any unmarked term from before 0.5.0
   copy = 8,       ///< on a restored or copied database, without force
   promotion = 9,  ///< by a handover or a promotion, without force
   takeover = 10,  ///< by a replica that the arbiter has listed as in sync
@@ -95,7 +94,7 @@ struct history {
 /// The last change that both histories have in common, or 0 if there is none. Both must be of the same database.
 [[nodiscard]] serial fork_point(const history& left, const history& right) noexcept;
 
-/// The terms of `own` from the first one on that `other` does not have.
+/// The terms of `own`, starting with the first one that `other` does not have.
 [[nodiscard]] std::span<const lineage_step> terms_apart(const history& own, const history& other) noexcept;
 
 void encode(byte_writer& out, const term& value);

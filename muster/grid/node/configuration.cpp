@@ -40,7 +40,7 @@ std::string escaped_name(std::string_view name) { return escape(name, "#=") + (n
 
 bool concerns_tls(std::string_view text) { return text.find("IceSSL") != text.npos; }
 
-/// Such a server may register adapters with its own certificate, which only a replica can judge.
+/// A server that configures TLS may register adapters with its own certificate, which only a replica can verify.
 bool configures_tls(const descriptor::server_plan& plan, const configuration& node_settings) {
   const auto has_tls_property = [](const descriptor::communicator_plan& communicator) {
     return std::ranges::any_of(communicator.properties, concerns_tls, &descriptor::property::name);

@@ -20,7 +20,7 @@ struct configuration {
   std::string output_directory{};  ///< an absolute path; for servers without an Ice.StdOut or Ice.StdErr of their own
   bool redirects_error_to_output{false};
   std::string default_user{};   ///< for servers without a `user`
-  std::string local_locator{};  ///< if it is set, it replaces the first two for servers that do not configure IceSSL
+  std::string local_locator{};  ///< if set, replaces `default_locator` and `discovery` for servers without IceSSL
 };
 
 /// Whether all communicators of the server get `configuration::local_locator`.

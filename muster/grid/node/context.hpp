@@ -37,9 +37,9 @@ struct context {
   duration wall_clock_offset{};
   bool has_failing_disk{false};
   std::optional<instant> drained_at{};  ///< set while the node is drained: when its servers stop
-  /// By the name of a service, its assigned programs without Ice that have listened on their ports, under any plan.
+  /// For each service, its assigned non-Ice servers that have listened on their ports at least once, under any plan.
   std::map<std::string, std::set<std::string>> listeners{};
-  /// The same for those that got no warning, and so have not listened only on loopback.
+  /// The subset of `listeners` that passed their check without a warning, and so did not listen only on loopback.
   std::map<std::string, std::set<std::string>> reachable_listeners{};
 
   [[nodiscard]] std::int64_t wall_clock_ms() const noexcept {

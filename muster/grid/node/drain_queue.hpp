@@ -12,15 +12,16 @@
 
 namespace muster::grid_node {
 
-/// The drains and resumes that wait for the disk. While the disk hangs, a drain and its resume can both wait. The drain
-/// must not stop servers when the disk returns, so a command takes effect only if no waiting one reverses it.
+/// Queues drain and resume commands until they are stored. If the disk hangs, both a drain and its resume can be
+/// queued, and the drain must not stop servers when the disk recovers. So a command takes effect only if no queued
+/// command reverses it.
 class drain_queue {
  public:
   void add(std::uint64_t ticket, const node_protocol::drain_node& command, const caller& requester) {
     waiting_[ticket] = {command, requester};
   }
 
-  /// Returns who has asked for this write, or nothing if it is another action.
+  /// Completes a queued write, and returns its requester. Returns nullopt if `done` is for another action.
   [[nodiscard]] std::optional<caller> finish(const action_done& done) {
     const auto found = waiting_.extract(done.ticket);
     if (!found) return std::nullopt;
@@ -28,7 +29,7 @@ class drain_queue {
     return found.mapped().second;
   }
 
-  /// Returns the command that takes effect now, and only once.
+  /// Returns the stored command that should take effect now, if any. Each command is returned only once.
   [[nodiscard]] std::optional<node_protocol::drain_node> take_effective() {
     if (!stored_) return std::nullopt;
     const auto reverses = [is_drained = stored_->is_drained](const auto& later) {

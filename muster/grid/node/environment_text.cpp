@@ -57,7 +57,7 @@ void take_unquoted(std::string_view& rest, std::string& value) {
   value.resize(kept);
 }
 
-/// Empty if the text before the `=` is no name.
+/// Returns the variable name in `key`, the text before the `=`. Empty if that text is not a name.
 std::string_view name_in(std::string_view key) {
   constexpr std::string_view export_word = "export";
   key = trim(key, blanks);

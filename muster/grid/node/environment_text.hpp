@@ -13,8 +13,8 @@ struct environment_text {
   std::string warning{};                 ///< it names the lines in which a value seems to end with a comment
 };
 
-/// Reads a file in the form of systemd's `EnvironmentFile=`. It also takes a byte order mark, and `export` before a
-/// name. Fails with `invalid_argument`. No message quotes anything of the text.
+/// Parses the format of systemd's `EnvironmentFile=`. Also accepts a byte order mark, and `export` before a name. Fails
+/// with `invalid_argument`. Messages never quote the text, which may contain secrets.
 [[nodiscard]] result<environment_text> parse_environment_text(std::string_view text);
 
 }  // namespace muster::grid_node

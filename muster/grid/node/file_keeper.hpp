@@ -20,7 +20,7 @@ class file_keeper {
   /// Whether the file has all changes.
   [[nodiscard]] bool is_settled() const noexcept { return is_stored_ && !ticket_; }
   void store(decltype(host_action::content) action);
-  /// Returns false if the action was not that of `store`.
+  /// Handles the result of a write. Returns false if `done` is for another action.
   bool handle(const action_done& done);
   [[nodiscard]] instant next_deadline() const noexcept { return is_stored_ || ticket_ ? instant_never : retry_at_; }
 

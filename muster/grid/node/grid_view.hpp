@@ -10,19 +10,19 @@ namespace muster::grid_node {
 /// A replica with which the machine has a session.
 struct replica_contact {
   node_protocol::replica_address address;
-  bool is_silent{false};    ///< for `replica_silence_max`
+  bool is_silent{false};    ///< the replica has sent nothing for `replica_silence_max`
   bool is_outdated{false};  ///< it lacks changes that the machine has seen, and that may still exist elsewhere
 
   friend bool operator==(const replica_contact&, const replica_contact&) = default;
 };
 
-/// A machine's picture of its grid. Only its node makes one, and the agent and the local locator go by it.
+/// A machine's view of its grid's replicas. The node builds it, and the agent and the local locator read it.
 struct grid_view {
   uuid database{};  ///< none until the machine has met its first replica
   std::vector<replica_contact> replicas{};
   std::size_t known_replicas{0};  ///< with or without a session
 
-  /// The machine hears replicas, but knows its own servers better than any of them.
+  /// Whether some replicas respond, but all of those are stale. The machine then knows its own servers best.
   [[nodiscard]] bool hears_only_outdated() const {
     const auto hears = [this](bool is_outdated) {
       return std::ranges::any_of(replicas,

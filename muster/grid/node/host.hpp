@@ -48,7 +48,7 @@ struct store_grid {
   bytes content;  ///< an encoded `known_grid`
 };
 
-/// Stores durably which servers start without a replica. After a failure none does. This action has no server.
+/// Stores durably which servers may start without a replica. If the write fails, none may. This action has no server.
 struct store_plans {
   bytes content;  ///< encoded `stored_plans`
 };
@@ -63,10 +63,11 @@ struct spawn_process {
   shared_plan plan;
 };
 
-/// Fails if the user, the program, its folder or its file of variables is unusable, or if the disk refuses writes.
+/// The preflight check. Fails if the user, the program, the working directory or the environment file is unusable, or
+/// if the disk rejects writes.
 struct check_spawn {
   shared_plan plan;
-  bool needs_room{false};  ///< the server's files will change, so a full disk counts too
+  bool needs_room{false};  ///< the server's files will change, so a full disk also fails the check
 };
 
 enum class signal_scope : std::uint8_t {
@@ -79,7 +80,7 @@ enum class signal_scope : std::uint8_t {
 struct signal_process {
   std::string signal;  ///< "SIGTERM", "TERM" or "15"
   signal_scope scope{signal_scope::server};
-  bool asks_to_end{false};  ///< SIGTERM and SIGKILL always do
+  bool asks_to_end{false};  ///< the signal is a request to exit; SIGTERM and SIGKILL always count as one
 };
 
 /// One of the server's processes registers this proxy.
@@ -99,7 +100,7 @@ struct host_action {
       content;
 };
 
-/// What the host knows about the start of a server's process.
+/// The ports and the output position with which the host has started a server's process.
 struct start_facts {
   std::uint16_t port{0};          ///< 0 unless the host has chosen one
   std::uint64_t error_offset{0};  ///< where the output of this process begins in its journal or standard error
@@ -114,7 +115,7 @@ struct action_done {
   std::optional<error> failure{};
   std::int32_t pid{0};    ///< the server's process after `spawn_process` and `note_registration`
   start_facts start{};    ///< after `spawn_process`
-  std::string warning{};  ///< likewise: what looks wrong in its file of variables
+  std::string warning{};  ///< after `spawn_process`: a likely mistake in the environment file
 };
 
 /// The host reports a process's end only after the `action_done` for its start.
@@ -123,7 +124,7 @@ struct process_ended {
   bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
   std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
   bool has_exited_with_0{false};
-  /// A second report follows when the leftovers have ended. It may know more about the cause.
+  /// If true, a second report follows when the leftovers have exited. That report may have a more exact cause.
   bool has_leftovers{false};
 };
 
@@ -133,7 +134,7 @@ struct process_replaced {
   std::int32_t pid{0};
 };
 
-/// What the node's successor needs to adopt the server. It need not outlast the machine's processes.
+/// The state that the next node process needs to adopt a running server. It need not survive a reboot.
 struct adoption_record {
   std::string server;
   bytes content;  ///< an encoded `running_server`; empty if the successor must stop what it finds

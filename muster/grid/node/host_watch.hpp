@@ -6,8 +6,8 @@
 
 namespace muster::grid_node {
 
-/// A thread that hangs in a file system cannot report that. So the node judges its host from outside: it is stuck if it
-/// has actions to perform, and has finished none for a long time.
+/// Detects that the host is stuck: it has pending actions, but has finished none for a long time. The node must detect
+/// this from outside, because a thread that hangs in a file system cannot report it.
 class host_watch {
  public:
   void note_actions(std::size_t count, instant now) noexcept {

@@ -10,14 +10,14 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
   auto kept = message.is_complete ? grid.noted_servers() : std::set<std::string>{};
   for (const auto& [id, plan] : own) kept.insert(id);
   std::erase_if(kept, [&](const std::string& id) {
-    // A new database has no older versions: an operator has deployed whatever it has.
+    // A new database that was not restored cannot hold an old version: an operator has deployed all of its servers.
     if (grid.is_inherited(id) && application_of.contains(id) && !source.is_restored) return true;
     // A master may drop a server that need not run, but it may not replace it with an older version.
     const bool matters =
         source.is_outdated || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);
     return !matters || grid.is_known_to(source, id);
   });
-  // A removal is a positive word.
+  // An explicit removal is deliberate, unlike a server that is merely missing from the list.
   for (const auto& [id, service] : message.removed) kept.erase(id);
 
   std::set<std::string> unchanged;
@@ -25,7 +25,7 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
     const auto found = own.find(plan.id);
     const bool is_own = found != own.end() && *found->second.configured == configure(plan, node_settings);
     if (!is_own && !(message.is_complete && grid.is_last_plan(plan))) continue;
-    // The source may have got a kept plan at any of its changes.
+    // A kept plan does not count as unchanged, because it is unknown with which change the source received it.
     if (kept.erase(plan.id) == 0) unchanged.insert(plan.id);
   }
   std::erase_if(message.servers, [&](const descriptor::server_plan& plan) {

@@ -14,9 +14,9 @@ struct own_plan {
   bool should_run{false};  ///< it runs, or has `activation="always"`
 };
 
-/// A source has no say on a server whose last change it lacks. This takes such servers out of a complete `message`, and
-/// returns their ids: the node keeps its own plans of them, or does not run them if it has none. It also notes in
-/// `grid` what the message changes.
+/// Protects servers from a source (the assigning replica) that lacks their latest change. Removes such servers from a
+/// complete `message`, and returns their ids. The node keeps its own plan for each, or does not run the server if it
+/// has no plan. Also records the remaining changes in `grid`.
 [[nodiscard]] std::set<std::string> keep_newer_servers(node_protocol::assignment& message, const authority& source,
                                                        const std::map<std::string, own_plan>& own,
                                                        const configuration& node_settings, own_grid& grid);

@@ -209,7 +209,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
 
 void node::assign_stored_plan(const descriptor::server_plan& plan) {
   auto& life_cycle = servers_.try_emplace(plan.id, found_server{plan.id}, shared_).first->second.life_cycle;
-  if (life_cycle.is_assigned()) return;  // it has outlived the node's last process
+  if (life_cycle.is_assigned()) return;  // the server already has a plan, for example from its adoption
   shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}.with("server", plan.id));
   (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
   life_cycle.assign(std::make_shared<descriptor::server_plan>(configure(plan, shared_.settings.server_configuration)));
@@ -429,7 +429,7 @@ void node::send_reports() {
   for (const auto& id : std::exchange(dirty_servers_, {})) {
     auto& record = servers_.at(id);
     const auto status = record.life_cycle.status();
-    // The status of an adopted process says nothing until the node has its plan.
+    // Do not tell the agent about a server from an earlier node process until the node has the server's plan.
     const bool is_known = record.last_reported || record.life_cycle.is_assigned() ||
                           status.state == node_protocol::server_state::destroyed;
     if (shared_.settings.is_agent && is_known) shared_.effects.changed_servers.push_back(status);

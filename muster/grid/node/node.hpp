@@ -39,19 +39,18 @@ class node {
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.
   void handle_closed(link_id link, const std::string& reason, instant now);
-  /// The replica in the node's own process has given up the database `former` with its servers, and takes the node
-  /// along.
+  /// The replica in this process has abandoned the database `former` and its servers. Moves the node to `database`.
   void handle_grid_changed(const uuid& former, const uuid& database, instant now);
   /// Sets the load that the next `hello` and `pong` report.
   void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
-  /// `wall_clock` is the time since 1970 at `now`. It only stamps conditions.
+  /// `wall_clock` is the time since 1970 at `now`. It is used for timestamps, never for timeouts.
   void handle_wall_clock(duration wall_clock, instant now) noexcept {
     shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
   }
   void handle_condition(node_protocol::daemon_condition condition, instant now);
-  /// The node reports this until its process ends.
+  /// Records why a reload was rejected. The node reports the reason until its process exits.
   void handle_reload_refused(std::string reason, instant now);
-  /// Passes it on to the replicas.
+  /// Forwards the servers' memory and CPU usage to the replicas.
   void handle_usage(const node_protocol::usage_report& usage, instant now);
 
   void handle_action_done(const action_done& done, instant now);
@@ -61,12 +60,13 @@ class node {
   /// The driver has finished an `inspection_job`.
   void handle_inspected(outgoing reply, instant now);
 
-  /// Like a replica's request, from the node's own locator. `ready::local_replies` has the answer.
+  /// Handles a request from the node's own locator like one from a replica. The answer is in `ready::local_replies`.
   void handle_local_request(const node_protocol::request& asked, instant now);
 
   /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
   void handle_stop(instant now);
-  /// Ends the node and leaves its servers to a successor. It waits up to a second for the replicas to take note.
+  /// Stops the node, but leaves its servers running for the next node process. Waits up to a second for the replicas to
+  /// acknowledge the reload.
   void handle_reload(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -95,7 +95,7 @@ class node {
     std::optional<node_protocol::server_status> last_reported;
   };
 
-  /// What the notices have said about the next assignment, which clears it.
+  /// The notices that apply to the next assignment. That assignment consumes them.
   struct announcements {
     std::set<std::string> removals;
     node_protocol::update_notice update;
@@ -165,7 +165,7 @@ class node {
 
   bool has_applied_assignment_{false};
   instant reload_deadline_{instant_never};
-  std::vector<link_id> notified_links_;  ///< of the reload
+  std::vector<link_id> notified_links_;  ///< the links whose replicas have yet to acknowledge the `reload_notice`
   bool has_stopped_{false};
   std::string failure_;
 };

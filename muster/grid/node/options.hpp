@@ -34,7 +34,8 @@ struct options {
   std::vector<std::string> locator_addresses{};         ///< see `known_grid::configured`
   bool starts_without_replica{false};                   ///< see `plan_store`
   std::vector<descriptor::server_plan> stored_plans{};  ///< as `store_plans` has last stored them for `grid`
-  /// As `store_revocations` has last stored them. Nothing unless the grid has roles, which prove who is a replica.
+  /// The revocations that `store_revocations` last stored. Nullopt unless the grid's certificates have roles, because
+  /// only a role proves that the sender of a revocation is a replica.
   std::optional<trust::revocations> revoked{};
 };
 

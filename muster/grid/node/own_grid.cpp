@@ -26,7 +26,8 @@ bool are_on_one_machine(const catalog::encoded_proxy& left, const catalog::encod
   return has_all_hosts_of(left, right) || has_all_hosts_of(right, left);
 }
 
-/// A name alone proves nothing, because most grids have a `Master`. The internal port may change at each start.
+/// Whether `other` has taken the place of `known`. An equal name is not enough, because most grids have a `Master`, so
+/// the hosts must match too. The ports need not, because the internal port may change at each start.
 bool is_in_place_of(const node_protocol::replica_address& other, const node_protocol::replica_address& known) {
   if (other.name == known.name) return are_on_one_machine(other.internal, known.internal);
   return catalog::endpoints_text(other.internal.view()) == catalog::endpoints_text(known.internal.view());
@@ -90,7 +91,7 @@ void own_grid::set_replicas(std::vector<node_protocol::member> all, std::uint64_
   std::vector<std::string> unmet;
   for (const auto& known : current_->replicas) {
     const auto& name = known.address.name;
-    // A promotion by a restart gives a replica another name.
+    // Also match by client endpoints, because a replica that is promoted by a restart changes its name.
     const auto is_it = [&](const node_protocol::member& listed) {
       return listed.address.name == name || (!known.client.is_null() && listed.client == known.client);
     };
@@ -184,7 +185,8 @@ void own_grid::note_plans(const std::vector<descriptor::server_plan>& plans,
   auto& records = current_->details.servers;
   std::erase_if(records, [this](const auto& entry) { return has_dropped(entry.first); });
   for (const auto& plan : plans) {
-    if (plan.allocation != 0 && records.contains(plan.id)) continue;  // an allocation is no new version
+    // A session's allocation changes the plan, but is not a new version of the server.
+    if (plan.allocation != 0 && records.contains(plan.id)) continue;
     const node_protocol::server_record record{node_protocol::fingerprint_of(plan), names_in(plan, by_adapter)};
     if (std::exchange(records[plan.id], record) != record) file_.note_change();
   }
@@ -214,7 +216,8 @@ node_protocol::missing_changes own_grid::missing_changes(const replication::comp
   };
   for (const auto& [id, application] : out.kept_servers) add_names(id);
   if (!lacks) return out;
-  // A replica of another term may be all that clients reach, and may stay so. A slave that lags will catch up.
+  // A stale replica of another term needs the servers' names, because it may remain the only replica that clients can
+  // reach. A lagging slave does not need them, because it will catch up.
   const bool needs_names = is_outdated && !found.has_same_terms();
   for (const auto& [id, serial] : current_->servers->changed_at) {
     if (serial <= found.fork.value() || serial == inherited_serial) continue;

@@ -14,18 +14,18 @@
 
 namespace muster::grid_node {
 
-/// How far the word of a source counts.
+/// How far the node trusts an assignment from its *source*, the replica that assigns its servers.
 struct authority {
-  bool is_outdated{false};  ///< it lacks changes and may yet get them, so it has no news for the node
-  /// It lacks the later changes, and no operator has given them up.
+  bool is_outdated{false};  ///< the source is stale and may still catch up, so it has nothing new for the node
+  /// The source lacks the changes after this serial, and no operator has discarded them.
   std::uint64_t known_up_to{std::numeric_limits<std::uint64_t>::max()};
-  std::uint64_t seen_up_to{0};  ///< how far the node had come before it chose this source
-  bool overrules{false};        ///< an operator has given up whatever it lacks, so also `server_history::kept`
+  std::uint64_t seen_up_to{0};  ///< the last serial that the node had seen before this assignment
+  bool overrules{false};        ///< an operator has discarded all that the source lacks, even `server_history::kept`
   bool is_restored{false};      ///< its database comes from a backup, so its plans may be older than the node's
 };
 
-/// The grid to which a machine belongs: a database, the replicas that have it, and what the machine has seen of its
-/// history. This class keeps that stored, and says whom to believe.
+/// Remembers on disk to which grid this machine belongs: the database's id, its replicas, and the history that the
+/// machine has seen. Compares replicas with that history, so that the node can tell which ones are stale.
 class own_grid {
  public:
   explicit own_grid(context& shared);
@@ -37,38 +37,39 @@ class own_grid {
   /// Like `join`, but the node keeps the former grid's servers. They are *inherited* until a source names them.
   void join_with_servers(const uuid& new_database);
   [[nodiscard]] bool is_inherited(const std::string& server) const;
-  /// The master's list replaces the node's, so that a replica which was forgotten no longer counts. But a master
-  /// may never have met a replica, so it can drop only one that it has listed in its own `term`.
+  /// Replaces the known replicas with the master's list, so that a forgotten replica no longer counts. A master may
+  /// never have met some replica. So a missing replica is dropped only if the master listed it earlier in this `term`.
   void set_replicas(std::vector<node_protocol::member> all, std::uint64_t term);
   void add_replicas(const std::vector<node_protocol::replica_address>& active);
   /// The machine must have a grid.
   [[nodiscard]] const std::vector<node_protocol::member>& replicas() const { return current_->replicas; }
   [[nodiscard]] std::size_t replica_count() const noexcept { return current_ ? current_->replicas.size() : 0; }
 
-  /// Empty until a source has shown one.
+  /// The history that the node has seen. Empty until a source has sent its history.
   [[nodiscard]] const node_protocol::known_history& history() const;
-  /// The source has shown its history. A busy grid must not cost a write at each ping, so the serial is stored only if
-  /// it `concerns_servers` of this node.
+  /// Records the source's history. To avoid a write at each ping in a busy grid, a new serial triggers a write only if
+  /// `concerns_servers` is set.
   void set_history(const node_protocol::replica_status& source, bool concerns_servers);
-  /// Without the terms of both, the replica counts as up to date.
+  /// Compares the replica's history with the node's. If either has no terms, the replica counts as up to date.
   [[nodiscard]] replication::comparison compare_with(const node_protocol::replica_status& replica) const;
 
   [[nodiscard]] bool is_known_to(const authority& source, const std::string& server) const;
   /// Whether the last assignment is known not to have this server.
   [[nodiscard]] bool has_dropped(const std::string& server) const;
-  /// The node carries out this assignment. It has had the plans of `unchanged` before, and keeps those of `kept`,
-  /// which has their applications.
+  /// Records at which serial each server of the assignment last changed. `unchanged` are the servers whose plans the
+  /// node already had. `kept` maps the servers for which the node keeps its own plan to their applications.
   void note_servers(const node_protocol::assignment& message, const std::set<std::string>& unchanged,
                     const std::map<std::string, std::string>& kept);
-  /// Call it after `note_servers`, with the `server_notice::objects` of the assignment.
+  /// Records each plan's fingerprint and names. Call it after `note_servers`, with the assignment's
+  /// `server_notice::objects`.
   void note_plans(const std::vector<descriptor::server_plan>& plans,
                   const std::vector<catalog::encoded_proxy>& objects);
-  /// Whether `note_plans` has last seen this very plan of its server.
+  /// Whether this is the plan that `note_plans` last recorded for its server.
   [[nodiscard]] bool is_last_plan(const descriptor::server_plan& plan) const;
   /// The ids of the servers in the last assignment, and of those that the node keeps.
   [[nodiscard]] std::set<std::string> noted_servers() const;
   [[nodiscard]] bool keeps_servers() const { return current_ && current_->servers && !current_->servers->kept.empty(); }
-  /// What to tell a replica of which `found` is the comparison.
+  /// Builds the message that tells a replica which changes it lacks. `found` is the result of `compare_with`.
   [[nodiscard]] node_protocol::missing_changes missing_changes(const replication::comparison& found,
                                                                bool is_outdated) const;
 
@@ -76,16 +77,17 @@ class own_grid {
   [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,
                                                              const node_protocol::replica_status& status) const;
 
-  /// A replica of another database has answered. It also speaks for the active replicas that it lists.
+  /// Handles the status of a *stranger*, a replica of another database. Records which known replicas have been replaced
+  /// by the active replicas that it lists.
   void note_stranger(const node_protocol::replica_status& status);
-  /// The names of the grid's replicas that have not answered with `other_database`. `stranger` has that database, and
-  /// the node's configuration leads to it.
+  /// The names of the grid's replicas that have not been replaced by a replica of `other_database`. `stranger` names
+  /// the replica of that database to which the node's configuration leads.
   [[nodiscard]] std::vector<std::string> replicas_not_replaced(const std::string& stranger,
                                                                const uuid& other_database) const;
 
   /// Asks the host to store the grid if it has changed. Call it after each batch of inputs.
   void store();
-  /// Returns false if the action was not that of `store`.
+  /// Handles the result of `store`. Returns false if `done` is for another action.
   bool handle(const action_done& done) { return file_.handle(done); }
   [[nodiscard]] instant next_deadline() const noexcept { return file_.next_deadline(); }
 

@@ -14,7 +14,7 @@ bool may_start_alone(const descriptor::server_plan& plan, const configuration& n
   using enum descriptor::activation_mode;
   if (descriptor::properties_of(plan)("Muster.StartsWithoutReplica") == "0") return false;
   if (plan.adapters.empty() && !plan.registers_process) return plan.activation == always;
-  // A server that registers with a replica would only crash.
+  // Without the local locator, the server would try to register with a replica, and crash.
   return (plan.activation == always || plan.activation == on_demand) && uses_local_locator(plan, node_settings);
 }
 
@@ -24,7 +24,7 @@ plan_store::plan_store(context& shared) : shared_{shared}, file_{shared, event{s
   const auto& settings = shared.settings;
   if (settings.stored_plans.empty()) return;
   if (settings.grid) database_ = settings.grid->database;
-  // Otherwise outdated plans would start once the operator has turned the option on again.
+  // Clear the file. Otherwise the node would start stale plans when the operator turns the option on again.
   if (!settings.starts_without_replica) {
     file_.note_change();
     return;

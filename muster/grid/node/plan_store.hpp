@@ -8,31 +8,31 @@
 
 namespace muster::grid_node {
 
-/// Keeps the plans of the servers that can start without a replica on the node's disk. If the node has no source after
-/// its start, they stand in for an assignment until the first real one.
+/// Stores the plans of the servers that can start without a replica. If a starting node finds no replica to assign its
+/// servers, it runs these plans until the first assignment arrives.
 class plan_store {
  public:
   using plan_map = std::map<std::string, descriptor::server_plan>;
 
   explicit plan_store(context& shared);
 
-  /// The node has accepted this assignment, but keeps its own plans of `kept`.
+  /// Updates the plans from an accepted assignment. The plans of the servers in `kept` stay as they are.
   void note(const node_protocol::assignment& message, const std::set<std::string>& kept);
-  /// True once, when the node has waited in vain. A source that is heard gets more time.
+  /// Returns true once, when the wait for the first assignment times out. The wait is extended while a source responds.
   [[nodiscard]] bool poll_due(bool hears_source);
   [[nodiscard]] const plan_map& plans() const noexcept { return plans_; }
   [[nodiscard]] instant next_deadline() const noexcept { return std::min(due_at_, file_.next_deadline()); }
 
   /// Asks the host to store the plans if they have changed. Call it after each batch of inputs.
   void store();
-  /// Returns false if the action was not that of `store`.
+  /// Handles the result of `store`. Returns false if `done` is for another action.
   bool handle(const action_done& done) { return file_.handle(done); }
 
  private:
   context& shared_;
   file_keeper file_;
   plan_map plans_;
-  uuid database_;  ///< of `plans_`; none if the node has not read them from its file
+  uuid database_;  ///< the database to which `plans_` belong; none until plans are loaded or assigned
   instant due_at_{instant_never};
 };
 

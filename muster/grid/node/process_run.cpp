@@ -12,10 +12,11 @@ namespace {
 /// script may clean up.
 constexpr duration helper_grace = std::chrono::milliseconds{200};
 constexpr duration script_grace = std::chrono::seconds{5};
-/// A server that has died is wanted again soon, so its leftovers get less time.
+/// A server that has exited unexpectedly should restart soon, so its leftovers get less time.
 constexpr duration script_grace_after_death = std::chrono::seconds{2};
 constexpr duration kill_delay_after_death = std::chrono::seconds{4};
-/// The callers of a program without Ice may not try another instance, so their proxies must first drop it.
+/// How long a non-Ice program keeps serving after it leaves service discovery. Its callers might not retry on another
+/// instance, so their proxies need time to drop it.
 constexpr duration withdrawal_time = std::chrono::seconds{1};
 
 bool is_service_without_ice(const descriptor::server_plan& plan) {

@@ -17,8 +17,9 @@ using node_protocol::server_state;
 /// A server that registers nothing is active at once. If it fails within this time, it has still failed to start.
 inline constexpr duration server_start_period = std::chrono::seconds{1};
 
-/// One run of a server, from the start or adoption of its process until that and its leftovers (host.hpp) have ended.
-/// All state that must not reach the next process is here. `server` decides when the run ends, and the run knows how.
+/// One run of a server: from the start or adoption of its process until that process and its leftovers (host.hpp) have
+/// exited. It holds all state that must not carry over to the next process. `server` decides when to stop the process,
+/// and this struct carries out the stop.
 struct process_run {
   using registration = std::variant<node_protocol::register_adapter, node_protocol::register_process>;
   using adapter_map = std::map<std::string, catalog::encoded_proxy>;
@@ -30,13 +31,13 @@ struct process_run {
     caller requester;
   };
 
-  /// What the process has told the node about itself.
+  /// The proxies that the process has registered.
   struct registrations {
     catalog::encoded_proxy process{};  ///< the *process object* (`Ice::Process`); null until it registers
     adapter_map adapters{};
     std::set<std::string> ever_seen{};  ///< also has the adapters that have been deregistered
     bool is_identified{false};          ///< the host has been told to make the registering process the server's process
-    bool may_lack_one{false};           ///< the process was adopted while it started
+    bool may_lack_one{false};           ///< the process was adopted while starting, so a registration may be lost
     std::optional<held_registration> held{};
     /// A *rival* is a second process of this server. After the node refuses a rival's registration, the rival exits and
     /// deregisters its adapters. So the node ignores deregistrations until this time.
@@ -50,12 +51,12 @@ struct process_run {
     bool repeats{false};
   };
 
-  /// Only `server_health` runs the checks.
+  /// The state of the process's health checks, which `server_health` runs.
   struct check_results {
     instant due_at{};
     std::set<std::uint64_t> tickets{};          ///< the calls of the check that is running
-    std::optional<std::string> call_failure{};  ///< of one of those
-    std::uint32_t failure_count{0};             ///< in a row
+    std::optional<std::string> call_failure{};  ///< the error of one of those calls
+    std::uint32_t failure_count{0};             ///< consecutive failed checks
     std::string failure{};                      ///< see `server_condition::check_failure`
     bool has_passed{false};
     node_protocol::check_warning warning{};
@@ -92,10 +93,11 @@ struct process_run {
   void deliver_properties(const shared_plan& desired);
   /// See `server::delivery_failure`.
   [[nodiscard]] std::string delivery_failure(const shared_plan& desired, bool is_strict) const;
-  /// Ignores a call that was neither a delivery nor the request to shut down.
+  /// Handles the result of a property delivery or of the shutdown request. Ignores other calls.
   void handle(const call_done& done, const shared_plan& desired);
 
-  /// Begins the deactivation, and asks the process to end. A process that `is_listed` may get a moment more to serve.
+  /// Begins the deactivation, and asks the process to exit. If the server `is_listed` in service discovery, the request
+  /// may be delayed so that callers can drop the instance first.
   void stop(bool is_listed);
   void begin_deactivation();
   void ask_to_end();
@@ -106,7 +108,7 @@ struct process_run {
   void send_stop_signal(signal_scope scope);
 
   const server_effects effects;
-  server_state state{server_state::activating};  ///< `inactive` only as the run is dropped
+  server_state state{server_state::activating};  ///< `inactive` only just before the run is destroyed
   std::int32_t pid{0};                           ///< 0 until the host has started the process
   const shared_plan started_plan;
   shared_plan running_plan;  ///< `started_plan`, or the plan whose properties were last sent to the process

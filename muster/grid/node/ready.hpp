@@ -51,7 +51,7 @@ struct check_port {
   bool wants_warning{false};
   /// Set if the check's port is that of a service. An empty address stands for the machine's.
   std::optional<std::string> listed_address{};
-  bool must_listen_there{false};  ///< otherwise that is only a warning
+  bool must_listen_there{false};  ///< if false, not listening on `listed_address` causes only a warning
   node_protocol::chosen_port listed_ports{};
 };
 
@@ -110,10 +110,11 @@ struct outgoing {
 
 /// The effects that one call of `node::poll_ready` returns. The driver performs them in the order of the members.
 struct ready {
-  /// Set when they have changed. The driver closes and refuses the connections with these certificates.
+  /// Set when the revocations have changed. The driver closes and rejects connections with these certificates.
   std::optional<trust::revocations> revoked;
   std::vector<event> events;
-  /// The host stores them in order with the server's actions. A call that `changes_process` waits for that.
+  /// The host stores each record in order with its server's actions. A call that `changes_process` waits until the
+  /// record is stored.
   std::vector<adoption_record> records;
   std::vector<host_action> actions;
   std::vector<outgoing> messages;
@@ -127,10 +128,10 @@ struct ready {
   /// `node::handle_replica_found`.
   bool wants_search{false};
   /// With `wants_search`: the internal endpoints, as text, of the replicas with which the node has sessions. The driver
-  /// may believe their locators about further locators.
+  /// may trust the locators of these replicas to name further locators.
   std::set<std::string> connected_replicas;
-  /// With `wants_search`, while the node hears its master: all replicas of the grid. The driver first forgets the
-  /// learned locators of any others, which an operator has removed.
+  /// With `wants_search`, while the master responds: all replicas of the grid. An operator has removed any other
+  /// replica, so the driver forgets its learned locator before the search.
   std::vector<node_protocol::member> members;
   /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
   std::set<std::string> strangers;

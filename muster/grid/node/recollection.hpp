@@ -10,7 +10,7 @@
 
 namespace muster::grid_node {
 
-/// What a starting node believes of its files.
+/// The state that a starting node recovers from its files.
 struct recollection {
   /// Nothing if the node is new, if the file is damaged, or if the operator has pointed the node at another grid.
   std::optional<node_protocol::known_grid> grid{};
@@ -20,8 +20,9 @@ struct recollection {
   std::vector<event> events{};
 };
 
-/// The files are the last contents of `store_grid` and `store_plans`. For `configured`, see `known_grid::configured`.
-/// Fails if the system has failed to read the grid: a node that forgets it follows any other, and stops its servers.
+/// Decodes the files that `store_grid` and `store_plans` last wrote. For `configured`, see `known_grid::configured`.
+/// Fails after an I/O error in the grid file, because a node that forgot its grid would join any other grid, and stop
+/// its servers.
 [[nodiscard]] result<recollection> recall(const result<bytes>& grid_file, const result<bytes>& plans_file,
                                           const std::vector<std::string>& configured);
 

@@ -14,9 +14,11 @@ using session_kind = node_protocol::session_event::kind;
 
 constexpr duration retry_delay_first = std::chrono::milliseconds{40};
 constexpr duration retry_delay_max = node_protocol::arrival_time / 5;
-/// A replica that returns may not reach the master, and then only a search finds it.
+/// The longest pause between searches while a replica is missing. A returning replica may be unable to reach the
+/// master, and then only a search finds it.
 constexpr duration search_delay_with_absentee = node_protocol::arrival_time / 2;
-/// A master tells the node about each active replica. So a node that hears it and all other replicas rarely searches.
+/// The longest pause between searches while all replicas respond. It is long, because the master announces each replica
+/// that becomes active.
 constexpr duration search_delay_with_master = std::chrono::seconds{15};
 constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
 constexpr duration handshake_timeout = std::chrono::seconds{5};
@@ -26,7 +28,7 @@ constexpr duration master_wait_timeout = std::chrono::milliseconds{500};
 constexpr duration no_session_warning_delay = std::chrono::seconds{2};
 constexpr std::size_t replicas_max = 1024;
 
-/// The number of the last term that no copy has begun by itself.
+/// The number of the replica's last term, ignoring terms that a restored or cloned copy began without force.
 std::uint64_t chosen_term_of(const node_protocol::replica_status& replica) {
   const auto found = std::find_if_not(replica.terms.rbegin(), replica.terms.rend(),
                                       [](const node_protocol::term_start& one) { return one.is_begun_by_copy; });
@@ -103,7 +105,8 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   peer.status = message.status;
   if (dismiss_if_outdated_copy(peer)) return;
   peer.status = {};
-  // Decide now, because a stranger may answer at an address that this replica lists before the node has a source.
+  // Join the grid now. Otherwise a replica of another grid could answer at a listed address before the node has a
+  // source.
   if (!grid_.database() && peer.is_named) grid_.join(message.status.log_position.database);
   peer.is_open = true;
   peer.session_timeout = message.session_timeout;
@@ -166,8 +169,9 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
   const auto found = grid_.compare_with(peer.status);
   authority granted{.is_outdated = is_outdated(peer), .seen_up_to = grid_.history().serial};
   granted.is_restored = std::ranges::any_of(peer.status.terms, &node_protocol::term_start::is_begun_by_copy);
-  const bool has_history = !grid_.history().terms.empty();  // not if the node has just joined this database
-  // The changes of a lone copy are no shortfall, but a second restore must not stop their programs either.
+  const bool has_history = !grid_.history().terms.empty();  // false if the node has just joined this database
+  // The unreplicated changes of a restored copy do not count as a shortfall. Even so, a second restore must not stop
+  // the programs that those changes deployed.
   const bool lacks_changes = found.shortfall == shortfall::none
                                  ? granted.is_restored && found.fork.value() < granted.seen_up_to
                                  : found.shortfall != shortfall::given_up;
@@ -289,9 +293,9 @@ bool replica_sessions::is_stranger(const node_protocol::replica_status& status) 
   return database && status.log_position.database != *database;
 }
 
-/// People start afresh by emptying all replicas. But one emptied replica must not take the node from the others, even
-/// while those are down. And an address proves nothing about which grid answers there, unless the operator has named
-/// it.
+/// Operators start afresh by emptying all replicas, and then the node should follow. But one emptied replica must not
+/// take the node away from the others, even while they are down. The node follows only a replica to which its
+/// configuration leads, because any grid may answer at another address.
 bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welcome& message) {
   const auto& database = message.status.log_position.database;
   grid_.note_stranger(message.status);
@@ -307,7 +311,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
   }
   if (peer.is_named) {
     const auto& facts = shared_.settings.facts;
-    // A new grid has one change, its first token. It must not replace a grid that has more.
+    // Advise the operator to overwrite the empty grid, not the one with data. A new grid has one change: its first
+    // token.
     const bool is_own_grid_empty = grid_.history().serial <= 1 && message.status.log_position.serial > 1;
     const auto& emptied = is_own_grid_empty ? keepers.front() : message.replica;
     const auto& source = is_own_grid_empty ? message.replica : keepers.front();
@@ -325,7 +330,7 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
 
 std::vector<std::string> replica_sessions::keepers_beside(const replica& peer) const {
   auto keepers = grid_.replicas_apart_from(peer.name, peer.status);
-  // The original of a copy has the same name.
+  // A copy has the same name as its original, so the list above omits the original.
   const auto* source = source_ && source_ != peer.link ? find(*source_) : nullptr;
   if (keepers.empty() && source != nullptr && source->status.is_master) keepers.push_back(source->name);
   return keepers;
@@ -387,16 +392,16 @@ bool replica_sessions::is_outdated(const replica& peer) const {
       return !peer.status.is_master && found.relation == replication::relation::predecessor &&
              found.copy == replication::copy_side::neither && peer.status.log_position.serial > found.fork.value();
     case shortfall::lag:
-      // A master that was replaced stays so, even if all replicas follow it again or one has its successor's name.
+      // A replaced master stays stale, even if all replicas follow it again, or one of them has its successor's name.
       if (found.relation == replication::relation::predecessor) return true;
       [[fallthrough]];
     case shortfall::by_copy:
-      // Such a master has a database from a backup. That is the operator's wish if no other replica is left.
+      // A master that lacks changes here was restored from a backup. Accept it only if no other replica is left.
       return !peer.status.is_master || !keepers_beside(peer).empty();
     case shortfall::by_promotion:
     case shortfall::given_up:
-      // A master may have been promoted without knowing the later terms. A slave may just be left over, or
-      // know its master's term long before it has that master's data.
+      // Accept a master, which may have been promoted without knowing the later terms. A slave is stale if it is left
+      // over from an old term, or if it knows its master's term but does not have that master's data yet.
       return !peer.status.is_master && (found.relation != replication::relation::successor ||
                                         peer.status.log_position.serial + 1 < peer.status.terms.back().first_serial);
   }
@@ -406,7 +411,7 @@ bool replica_sessions::is_outdated(const replica& peer) const {
 void replica_sessions::review(replica& peer) {
   follow_source(peer);
   const auto found = grid_.compare_with(peer.status);
-  // A slave gets each change a moment after its master, so it has until its next message.
+  // A slave gets each change just after its master, so it is stale only if it still lags at its next message.
   const auto due = std::exchange(peer.serial_due, grid_.history().serial);
   const bool is_late = found.fork.value() < due && is_outdated(peer);
   if (std::exchange(peer.is_outdated, is_late) != is_late) {
@@ -420,7 +425,8 @@ void replica_sessions::review(replica& peer) {
   shared_.effects.messages.push_back({*peer.link, std::move(missing)});
 }
 
-// Otherwise the grid would look healthy while no change reaches this node.
+// Reports a problem if all connected masters are stale. Otherwise the grid would look healthy while no change reaches
+// this node.
 void replica_sessions::complain_about_master(const replica& peer) {
   const auto is_current_master = [](const auto& entry) {
     return entry.second.is_open && entry.second.status.is_master && !entry.second.is_outdated;
@@ -488,7 +494,8 @@ void replica_sessions::choose_source() {
     const bool is_preferred = grid_.database() || peer.is_named;
     const bool is_source = peer.link == source_;
     const bool is_master = is_believed_master(peer);
-    // A second master in the same chosen term is a copy, or has been replaced by one. They settle that themselves.
+    // If two masters have the same `chosen_term_of`, one is a copy of the other. Keep the current source until they
+    // have resolved that themselves.
     const bool stays = is_source && is_master;
     return std::tuple{is_master,       is_preferred, chosen_term_of(peer.status), stays, position.term,
                       position.serial, is_source};

@@ -14,10 +14,10 @@
 
 namespace muster::grid_node {
 
-/// A machine's sessions with the replicas. This class finds the replicas, keeps one link to each, and judges for the
-/// node, its agent and its locator which are heard and which are believed. It chooses the *source*: the replica that
-/// tells the node which servers to run. It closes the links to *strangers*, the replicas of another database, and to
-/// outdated copies of its own. docs/internals/protocols/nodes.md has the rules.
+/// Manages a machine's sessions with the replicas. It finds the replicas, keeps one link to each, and tells the node,
+/// its agent and its locator which replicas are silent or stale. It chooses the *source*: the replica that tells the
+/// node which servers to run. It closes the links to *strangers* (replicas of another database), and to stale copies of
+/// the grid's own database. docs/internals/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
   replica_sessions(context& shared, own_grid& grid);
@@ -52,8 +52,8 @@ class replica_sessions {
   void advance();
   [[nodiscard]] instant next_deadline() const noexcept;
   void close_all();
-  /// After a revocation, so that no message counts that such a replica has sent before. Also closes the links that are
-  /// still opening, because their names are not known yet.
+  /// Closes the links to a replica whose certificates were revoked, so that its messages in flight are ignored. Also
+  /// closes the links that are still opening, because their replicas' names are not known yet.
   void close_links_to(const std::string& name);
 
   [[nodiscard]] std::vector<link_id> open_links() const;
@@ -71,8 +71,8 @@ class replica_sessions {
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
-    /// The serial that the node knew when it opened the link, or at the replica's last status or ping. The next message
-    /// cannot rightly be older.
+    /// The serial that the node knew when it opened the link, or at the replica's last status or ping. An up-to-date
+    /// replica has reached this serial by its next message.
     std::uint64_t serial_due{0};
     bool is_open{false};
     std::uint32_t version{0};
@@ -96,24 +96,27 @@ class replica_sessions {
   [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
   [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
-  /// Changes the node's grid if it may. Otherwise dismisses the stranger, and returns false.
+  /// Moves the node to the stranger's grid if that is allowed. Otherwise closes the link, and returns false.
   [[nodiscard]] bool follow_stranger(replica& peer, const node_protocol::welcome& message);
-  /// The replicas that may have the changes which this one lacks. Without any, it is all that is left of the grid.
+  /// The other replicas that may have the changes that `peer` lacks. If there are none, `peer` is all that is left of
+  /// the grid.
   [[nodiscard]] std::vector<std::string> keepers_beside(const replica& peer) const;
-  /// Closes the link to a restored or cloned copy that lacks changes, unless it is all that is left.
+  /// Closes the link to a restored or cloned copy that lacks changes, unless no other replica may have them. Returns
+  /// whether it closed the link.
   bool dismiss_if_outdated_copy(replica& peer);
   /// Whether the replica lacks changes that it, or another replica, may yet get.
   [[nodiscard]] bool is_outdated(const replica& peer) const;
   [[nodiscard]] bool is_believed_master(const replica& peer) const {
     return peer.status.is_master && !is_outdated(peer);
   }
-  /// Call it when the replica has shown its history. Tells the agent and the replica what follows from that.
+  /// Call it when the replica has sent its history. Tells the agent whether the replica is stale, and tells the replica
+  /// which changes it lacks.
   void review(replica& peer);
-  /// Learns the source's history, or subscribes again if its last complete assignment no longer fits that.
+  /// Records the source's history. If that history invalidates the last complete assignment, subscribes again instead.
   void follow_source(const replica& peer);
   void complain_about_master(const replica& peer);
   void note_silence(replica& peer);
-  /// Tells `peer`, the node's other replicas and the log.
+  /// Reports a problem with `peer` to that replica, to the node's other replicas, and in the log.
   void complain_about(const replica& peer, const std::string& text);
   void complain(const std::string& text);
   void learn_replicas_from(const replica& peer);
@@ -131,13 +134,13 @@ class replica_sessions {
   instant search_at_;
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
-  std::set<std::string> complained_about_;  ///< the names of strangers
+  std::set<std::string> complained_about_;  ///< the names of the replicas for which a problem has been logged
   bool complains_about_master_{false};
   std::optional<link_id> source_;
   /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
   /// arrive before that one belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
-  bool was_source_outdated_{false};  ///< at its last complete assignment
+  bool was_source_outdated_{false};  ///< whether the source was stale at its last complete assignment
   std::optional<node_protocol::position> applied_position_;
   std::uint64_t latest_term_{0};  ///< the highest `chosen_term_of` any source in the current database
   /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may

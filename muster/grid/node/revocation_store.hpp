@@ -8,8 +8,8 @@
 
 namespace muster::grid_node {
 
-/// The revocations that a node has taken from replicas. It keeps them stored, and answers each `revocation_list` once
-/// they are.
+/// Stores the revocations that a node receives from replicas. It answers each `revocation_list` once the revocations
+/// are on disk.
 class revocation_store {
  public:
   explicit revocation_store(context& shared);
@@ -18,7 +18,7 @@ class revocation_store {
   [[nodiscard]] std::vector<std::string> take(link_id link, const node_protocol::revocation_list& message);
   /// Call it after each batch of inputs.
   void advance();
-  /// Returns false if the action was not that of this class.
+  /// Handles the result of a write. Returns false if `done` is for another action.
   bool handle(const action_done& done) { return file_.handle(done); }
   [[nodiscard]] instant next_deadline() const noexcept { return file_.next_deadline(); }
 

@@ -12,7 +12,8 @@ using descriptor::activation_mode;
 
 constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
-/// The restart delay goes back to its first value if a process has run this long, or this long and exits with 0.
+/// The restart backoff is reset if a process has run for `stable_uptime`, or has run for `successful_uptime` and exited
+/// with 0.
 constexpr duration stable_uptime = std::chrono::seconds{10};
 constexpr duration successful_uptime = std::chrono::seconds{1};
 /// How long after the end of a process its registrations may still arrive. A replica holds back a registration while it
@@ -178,7 +179,7 @@ void server::fail_install(const error& cause) {
   if (std::exchange(installed_.reported_failure, cause.message) != cause.message || !run_) {
     effects_.log(severity::error, "server_not_installed").with("message", cause.message);
   }
-  restart_at_ = shared_.now + restart_delay_max;  // the cause may pass, and the problem must then end
+  restart_at_ = shared_.now + restart_delay_max;  // retry later, so that the problem clears with its cause
   if (run_) return;
   fail_start({errc::unavailable, cause.message});
   delay_restart();

@@ -32,8 +32,8 @@ class server {
   /// data stays. If only properties change and `is_live` is set, the process keeps running and gets the new values.
   /// While the disk fails, an active process is not stopped for another plan, because it could not be replaced.
   void assign(shared_plan plan, bool is_live = false);
-  /// Call it before `assign`, with the `hash_of_properties` of the plan as the replica has sent it. Returns false if
-  /// they are the same as before, so that any difference comes from the node's own configuration.
+  /// Call it before `assign`, with the `hash_of_properties` of the plan as the replica sent it. Returns false if the
+  /// hash is unchanged. Any changed property then comes from the node's own configuration.
   bool note_assigned_properties(std::uint64_t hash) noexcept {
     return std::exchange(assigned_properties_, hash) != hash;
   }
@@ -68,7 +68,7 @@ class server {
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] node_protocol::server_status status() const;
-  /// Null unless it is assigned.
+  /// Null unless the server is assigned to this node.
   [[nodiscard]] const shared_plan& plan() const noexcept { return desired_plan_; }
   [[nodiscard]] bool is_assigned() const noexcept { return desired_plan_ != nullptr; }
   [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
@@ -78,7 +78,7 @@ class server {
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] std::string install_failure() const;
   /// Why the running process lacks changed properties; empty if it has them. A server without a process object cannot
-  /// get any, which counts only if `is_strict` is set.
+  /// receive properties, but that is a failure only if `is_strict` is set.
   [[nodiscard]] std::string delivery_failure(bool is_strict) const {
     return run_ ? run_->delivery_failure(desired_plan_, is_strict) : "";
   }
@@ -105,17 +105,17 @@ class server {
     shared_plan plan;
     shared_plan mapped_plan;  ///< with the user replaced by its system account
     std::string failure;
-    std::string reported_failure;  ///< stays during the next attempt
+    std::string reported_failure;  ///< unlike `failure`, it is not cleared when the next attempt begins
   };
 
-  /// What is known about the server's processes after they have ended.
+  /// Facts about the server's processes that outlive a `process_run`.
   struct run_history {
     start_facts last_start{};
     std::int64_t started_at_ms{0};
     std::uint32_t starts{0};
     std::string start_warning{};
     node_protocol::unplanned_ends ends{};
-    std::set<std::string> adapters{};  ///< all that the last process has registered
+    std::set<std::string> adapters{};  ///< all adapters that the last process has registered
     /// An adapter's registration may arrive after its process has ended. So until this time, an inactive server refuses
     /// to register an adapter that is not in `adapters`.
     instant late_registrations_until{};
@@ -147,7 +147,7 @@ class server {
   [[nodiscard]] result<void> may_start() const;
   [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
   [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
-  /// Empty while the proof goes on.
+  /// The answer to `prove_server`, or nullopt while it is undecided.
   [[nodiscard]] std::optional<result<void>> proof_verdict() const;
 
   [[nodiscard]] server_state state() const noexcept { return run_ ? run_->state : server_state::inactive; }
@@ -170,7 +170,7 @@ class server {
 
   // The desired state.
   shared_plan desired_plan_;
-  shared_plan held_plan_;  ///< it becomes the desired one when the disk works again, or the process has ended
+  shared_plan held_plan_;  ///< a deferred plan; it applies when the disk works again or the process has exited
   std::uint64_t assigned_properties_{0};
   std::set<std::string> data_to_erase_;    ///< service names; an empty name means the whole server
   bool is_disabled_{false};                ///< by an administrator
@@ -188,7 +188,7 @@ class server {
 
   // The processes.
   std::optional<process_run> run_;             ///< empty while the server is inactive
-  process_run::adapter_map foreign_adapters_;  ///< of a process that was started by hand; empty during a run
+  process_run::adapter_map foreign_adapters_;  ///< registered by a process that was started by hand; empty during a run
   run_history history_;
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`

@@ -1,4 +1,4 @@
-// How a server's process passes from one process of the node to the next.
+// Adoption: how a restarted node takes over the servers that its previous process left running.
 
 #include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/grid/node/server.hpp"

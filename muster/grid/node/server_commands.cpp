@@ -101,8 +101,9 @@ void server::handle(const node_protocol::enable_server& command, const caller& r
 void server::disable_at_once() {
   if (is_disabled_) return;
   set_enabled(false);
-  host_waiters_[effects_.send_to_host(store_enabled{false})] = {{local_link}};  // no request has the id 0
-  // A slave's assignment may have started it.
+  // The request id is 0, which no real request has, so the reply is ignored.
+  host_waiters_[effects_.send_to_host(store_enabled{false})] = {{local_link}};
+  // An earlier assignment from a slave may already have started the server.
   if (run_) handle(node_protocol::stop_server{effects_.id}, {local_link});
 }
 

@@ -9,10 +9,10 @@ namespace {
 using node_protocol::server_fault;
 
 constexpr std::uint32_t crashes_in_a_row = 3;
-/// Failures are forgiven when a process has been active twice as long as the last one ran, within these bounds.
+/// The failure count is reset when a process has been active twice as long as the last one ran, within these bounds.
 constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
-/// A server whose check cannot be run keeps its last result for so long.
+/// How long a server keeps its last result while the node cannot run its check.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
 
 }  // namespace
@@ -67,7 +67,7 @@ void server_health::record_failure(const process_run& run, std::string cause, st
   } else if (failure_count_ >= crashes_in_a_row || is_disabled) {
     fault_ = server_fault::keeps_crashing;
   }
-  // The output of the same failure stays until the new one is read, so that the problem's message does not flicker.
+  // If the cause is unchanged, keep the old output until the new output is read, so that the problem does not flicker.
   if (last_failure_.cause != cause) last_failure_.output.clear();
   last_failure_.cause = std::move(cause);
   last_failure_.time_ms = effects_.shared.wall_clock_ms();
@@ -101,7 +101,7 @@ bool server_health::configure(shared_plan plan, const start_facts& start) {
   const auto fixed_port = value_of("Muster.Service.Port");
   std::from_chars(fixed_port.begin(), fixed_port.end(), listed_.number);
   set_service(std::string{value_of("Muster.Service.Name")});
-  // The master has validated the properties. An older master has not, and then the server has no check.
+  // The master validates these properties. If an older master has let invalid ones through, the server has no check.
   auto check = descriptor::read_server_check(value_of, start.port, start.more_ports).value_or(std::nullopt);
   is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && value_of("Muster.Check.Implied") != "0";
   if (is_check_implied_) {
@@ -124,7 +124,7 @@ void server_health::set_service(std::string name) {
 }
 
 std::optional<duration> server_health::warm_up_pause(const process_run& run) const noexcept {
-  // Only a check shows when a program without Ice is ready, and callers may be waiting for one that they have woken.
+  // Check more often if only the check shows readiness (a non-Ice program), or if callers wait for an on-demand start.
   if (!is_warming_up(run) || (traits_.uses_ice && !traits_.wakes_by_name)) return std::nullopt;
   constexpr duration resolvers_patience = std::chrono::seconds{5};
   constexpr duration pause_min = std::chrono::milliseconds{5};
@@ -146,7 +146,8 @@ void server_health::begin_check(process_run& run) {
     check_port call{*check_, /*wants_warning=*/!checks.has_passed || (may_open_ports && checks.warning.text.empty())};
     if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
     call.listed_ports = listed_;
-    // Otherwise an update that listens only on loopback would replace all copies that serve.
+    // Once a copy was reachable at the listed address, new processes must be too. Otherwise an update that listens only
+    // on loopback would replace all working copies.
     call.must_listen_there = !checks.has_passed && effects_.shared.reachable_listeners.contains(service_);
     checks.tickets.insert(effects_.call_remote(std::move(call)));
     return;
@@ -175,7 +176,7 @@ void server_health::note_passed_check(process_run::check_results& checks, const 
 bool server_health::finish_check(process_run& run, const call_done& done) {
   if (run.checks.tickets.erase(done.ticket) == 0) return false;
   if (!done.failure || done.failure->code != errc::limit_exceeded) return judge_check(run, done);
-  // A node that lacks files or memory has learnt nothing about its server, so it restarts none.
+  // The node is out of file descriptors or memory. That says nothing about the server, so do not restart it.
   if (!run.checks.unchecked_since) {
     run.checks.unchecked_since = effects_.now();
     effects_.log(severity::warning, "check_not_run").with("message", done.failure->message);
@@ -207,8 +208,8 @@ bool server_health::judge_check(process_run& run, const call_done& done) {
 }
 
 duration server_health::stop_timeout_of_failed(const process_run& run) const {
-  // A process that hangs cannot shut down. But a program may only be busy, so a timeout that its owner has chosen
-  // holds.
+  // A hung process cannot shut down, so shorten the timeout. But a non-Ice program may only be busy, so it keeps an
+  // explicitly configured timeout.
   const bool is_chosen = !traits_.uses_ice && run.running_plan->deactivation_timeout_s > 0;
   return is_chosen ? run.deactivation_timeout : std::min(run.deactivation_timeout, check_->timeout);
 }

@@ -5,14 +5,14 @@
 namespace muster::grid_node {
 namespace {
 
-/// A withdrawal lasts this long beyond what it is needed for. So it bridges the time to the replica's next command, and
-/// ends if that replica has died.
+/// How long a withdrawal outlasts its delay or restart. The margin covers the time until the replica's next command,
+/// and lets the withdrawal expire if that replica has died.
 constexpr duration withdrawal_margin = std::chrono::seconds{10};
 
 }  // namespace
 
 void server_proof::withdraw(const caller& requester, duration delay) {
-  if (delay == duration{}) {  // it cuts the earlier delays short, so that a proof can end the withdrawal
+  if (delay == duration{}) {  // a zero delay cancels the earlier delays, so that a proof can end the withdrawal
     for (const auto& [time, earlier] : std::exchange(withdrawal_waiters_, {})) shared_.answer(earlier, {});
     withdrawn_until_ = {};
   }

@@ -10,20 +10,21 @@ class server_proof {
  public:
   explicit server_proof(context& shared) : shared_{shared} {}
 
-  /// The caller is answered after `delay`. The withdrawal ends soon afterwards, unless the process is stopped.
+  /// Withdraws the server, and answers the caller after `delay`. The withdrawal expires soon afterwards, unless the
+  /// process is stopped.
   void withdraw(const caller& requester, duration delay);
   void prove(const caller& requester);
-  /// Call it while a process stops or starts, and when it has stopped. That keeps a withdrawn server withdrawn.
+  /// Extends a withdrawal across a restart. Call it while a process stops or starts, and when it has stopped.
   void note_restart();
   void note_failure() noexcept { has_failed_ = true; }
-  /// Answers the callers that are due. `verdict` ends the proof; it must be empty unless that `is_pending`.
+  /// Answers the callers that are due. A `verdict` ends the proof, so pass one only if `is_pending` is true.
   void advance(const std::optional<result<void>>& verdict, bool is_assigned);
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] bool is_pending() const noexcept { return !proof_waiters_.empty(); }
   /// Whether the server has failed since the pending proof began.
   [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
-  /// As of the last `advance`.
+  /// Whether the server was withdrawn at the last `advance`.
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_withdrawn_; }
 
  private:

@@ -6,14 +6,15 @@
 
 namespace muster::grid_node {
 
-/// Carries out `node_protocol::check_start`: it maps the plan's user as a start would, and then asks the host.
+/// Runs preflight checks (`node_protocol::check_start`). It maps the plan's user as a start would, and then asks the
+/// host to check the plan.
 class start_checks {
  public:
   explicit start_checks(context& shared) : shared_{shared} {}
 
   /// `present` is the plan that the server has now, or null.
   void begin(const node_protocol::check_start& command, const shared_plan& present, const caller& requester);
-  /// These return false if the ticket is not of a check.
+  /// Both return false if the ticket does not belong to a preflight check.
   [[nodiscard]] bool handle(const call_done& done);
   [[nodiscard]] bool handle(const action_done& done);
 

@@ -8,7 +8,7 @@
 namespace muster::rollout {
 namespace {
 
-/// What the instance will be when the other operations have taken effect.
+/// The state of the instance after the other operations have taken effect.
 instance after_pending_stops(const instance& one, const pending_stops& pending) {
   const auto stop = pending.find(one.server);
   if (stop == pending.end()) return one;
@@ -23,7 +23,8 @@ std::optional<outage> find_outage(const protected_service& service, const disrup
   for (const auto& one : service.instances) {
     if (wanted.servers.contains(one.server) && (best == nullptr || one.state > best->state)) best = &one;
   }
-  // A server that is still starting may need the restart as its repair. But a removal would end the service's recovery.
+  // A server that is still starting may be restarted, which may fix it. It may not be removed, because then the service
+  // could not recover.
   if (best == nullptr || best->state < (is_restart ? availability::withdrawn : availability::idle)) return {};
 
   outage found{service.name, best->server};

@@ -55,8 +55,8 @@ struct outage {
   [[nodiscard]] bool is_temporary() const;
 };
 
-/// Returns nothing if the disruption is allowed. A service that is already down has nothing to lose. The only server of
-/// a service may be restarted, because there is no other way to update it.
+/// Returns the outages that the disruption would cause; it is allowed if there are none. A service that is already down
+/// is not protected. The only server of a service may be restarted, because there is no other way to update it.
 [[nodiscard]] std::vector<outage> find_outages(std::span<const protected_service> services, const disruption& wanted,
                                                const pending_stops& pending);
 

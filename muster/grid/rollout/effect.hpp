@@ -10,24 +10,24 @@
 namespace muster::rollout {
 
 enum class action : std::uint8_t {
-  // The first five store a change. They fail if it is stored, but a node has not carried it out.
+  // The first five store a change (`stores_change`). They also fail if a node does not carry out the stored change.
   store_progress,   ///< gives the switched servers the target descriptor, and all others the previous one
-  review_progress,  ///< likewise, and waits until each node has carried out all earlier steps too
-  store_record,     ///< changes no server
+  review_progress,  ///< like `store_progress`, but also waits until the nodes have carried out earlier steps
+  store_record,     ///< stores the rollout's record without changing any server
   commit_target,    ///< makes the target the application's descriptor, which completes an update
   drop_target,      ///< ends an update that has no switched server
   ping_nodes,       ///< after this, a node that has died no longer counts as up
   check_target,     ///< fails if the node can tell that the server would not start with the target descriptor
-  check_previous,   ///< likewise for the previous descriptor
+  check_previous,   ///< like `check_target`, for the previous descriptor
   withdraw,         ///< takes the servers out of their groups, and waits for `time`
-  reinstate,        ///< puts them back, even if their delay still runs
+  reinstate,        ///< puts withdrawn servers back in their groups, even before `time` has passed
   restart,
   prove,        ///< starts the server if necessary, and puts it back in its groups when it passes
   observe,      ///< fails unless the server keeps passing for `time`
   read_output,  ///< fails with `message` and the server's last lines
 };
 
-/// What the driver must do next. It reports the outcome with the ticket.
+/// The next action for the driver, which reports the outcome with `ticket`.
 struct effect {
   action what{};
   std::uint64_t ticket{0};
@@ -37,7 +37,7 @@ struct effect {
   std::shared_ptr<const record> progress{};  ///< set if the action stores a change
 };
 
-/// What an operator who waits for a rollout wants of it.
+/// The result that a waiting operator has requested of a rollout.
 enum class goal : std::uint8_t { complete, complete_without_down_nodes, undo, undo_without_down_nodes };
 
 [[nodiscard]] constexpr bool undoes(goal wanted) noexcept {
@@ -48,7 +48,7 @@ enum class goal : std::uint8_t { complete, complete_without_down_nodes, undo, un
   return wanted == goal::complete_without_down_nodes || wanted == goal::undo_without_down_nodes;
 }
 
-/// The answers for those operators.
+/// A rollout's final answers: one for operators who asked to complete it, and one for those who asked to undo it.
 struct ending {
   result<void> completed{};
   result<void> undone{};

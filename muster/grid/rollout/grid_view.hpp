@@ -28,9 +28,9 @@ enum class node_state : std::uint8_t { up, awaited, down, disk_failing, drained 
 struct server_view {
   std::string application{};    ///< empty if the server no longer exists
   std::string node{};           ///< where it is deployed now; empty until an update has added it
-  std::string target_node{};    ///< where its step puts it
-  std::string previous_node{};  ///< where its step back puts it; empty if the update adds it
-  bool is_reported{false};      ///< by its node; otherwise the rest is unknown
+  std::string target_node{};    ///< its node after the update
+  std::string previous_node{};  ///< its node after a rollback; empty if the update adds it
+  bool is_reported{false};      ///< its node has reported it; otherwise the fields below are unknown
   bool is_disabled{false};      ///< by an operator, or because its node is drained
   bool serves{false};           ///< it is active, and passes its check
   bool is_starting{false};      ///< it should run, and has neither passed nor failed yet
@@ -42,7 +42,7 @@ struct server_view {
   std::string check_failure{};
 };
 
-/// What a rollout reads of the grid. The answers come from memory, and do not change during a call of the core.
+/// A rollout's read-only view of the grid. The answers come from memory, and do not change during a call of the core.
 class grid_view {
  public:
   virtual ~grid_view() = default;

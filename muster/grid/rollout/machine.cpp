@@ -11,16 +11,16 @@
 namespace muster::rollout {
 namespace {
 
-/// The machine of the former master may only be restarting.
+/// How long a resumed rollout waits for nodes that are down. The former master's machine may only be rebooting.
 constexpr duration node_return_time = std::chrono::seconds{15};
-/// How long a rollout waits for machines or instances without which it would empty a service.
+/// How long a rollout waits for nodes or instances that it needs to keep a service available.
 constexpr duration node_return_time_max = std::chrono::minutes{5};
 /// A node reports a failing disk within this time.
 constexpr duration disk_report_time = node_protocol::disk_patience + std::chrono::seconds{6};
-/// Looking at all servers after each change of the grid would slow a busy master down.
+/// How often a withdrawal rechecks the other servers. Checking after each change of the grid would slow a busy master.
 constexpr duration withdrawal_watch_interval = std::chrono::milliseconds{200};
 constexpr std::size_t failures_per_step_max = 4;
-/// With these, a change was refused because of the master's state, and not because of its content.
+/// These errors mean that a change was rejected because of the master's state, not because of its content.
 constexpr std::array transient_errors{errc::not_master,     errc::unavailable,  errc::outcome_unknown, errc::timed_out,
                                       errc::limit_exceeded, errc::storage_full, errc::io_error};
 
@@ -45,7 +45,7 @@ void machine::handle_request(goal wanted, const std::string& user) {
   record_.is_undo_asked = true;
   if (direction_ == direction::back) return;
   turn_back(fmt::format("'{}' has asked for that", user));
-  // The server may take minutes to fail.
+  // Start the undo now, because these phases can take minutes.
   if (phase_ == phase::proving || phase_ == phase::observing || phase_ == phase::awaiting_spare) advance();
 }
 
@@ -175,7 +175,7 @@ void machine::conclude_phase(const result<void>& outcome) {
     case phase::withdrawing_removed:
       return may_stop_withdrawn() ? request(phase::committing, {action::commit_target}) : advance();
     case phase::committing:
-      // A node that was left out for its disk says that it has not installed the server.
+      // Ignore a failure if servers were skipped: a node with a failing disk reports that it has not installed them.
       return end({record_.left_out.empty() ? outcome : result<void>{},
                   fail(errc::conflict, "the rollout is complete already")});
     case phase::storing_failures: return request(phase::dropping, {action::drop_target});
@@ -223,7 +223,7 @@ disruption machine::pending_disruption() const {
   disruption out{disruption::kind::restart};
   if (is_replacing_in(step_.application)) out.servers.insert(step_.server);
   if (!rolls_back_failure(record_)) return out;
-  // This rollback will stop all of its remaining servers without asking.
+  // A rollback after a failure stops all of its remaining servers, even the last instance of a service.
   for (std::size_t index = 0; index < record_.switched; ++index) out.servers.insert(record_.steps[index].server);
   return out;
 }
@@ -243,10 +243,10 @@ void machine::decide_to_resume() {
     const auto found = predict_obstacle(record_, changes_, grid_);
     return interrupt({errc::conflict, found ? to_string(*found) : "its nodes or servers have not returned in time"});
   }
-  // The machine of the former master is no reason to fail.
+  // After a failover, the former master's node may be down, which must not fail the rollout.
   const bool may_omit_nodes = record_.was_taken_over || skips_down_nodes(record_);
   if (direction_ == direction::forward) (void)leave_out_down_nodes(record_, may_omit_nodes, grid_);
-  // A proof before the end of the review could see the old process.
+  // Wait until the nodes have applied the stored steps. Otherwise `proving` could test the old process.
   request(phase::reviewing, {action::review_progress});
 }
 
@@ -285,7 +285,7 @@ void machine::advance() {
   if (lost) return resume();
   if (record_.is_restart() && !(goes_forward && has_next_step())) return end_restart();
   if (must_wait_for_spare()) {
-    // If the master were replaced while an undo waits that is not stored, its successor would complete the update.
+    // Store the undo before waiting. Otherwise a new master would complete the update after a failover.
     if (last_stored_direction_ != direction_) return request(phase::between_steps, {action::store_progress});
     return await(phase::awaiting_spare);
   }
@@ -294,7 +294,7 @@ void machine::advance() {
 }
 
 void machine::begin_next_step() {
-  // The step of an unavailable server can repair it, which then frees the last available one.
+  // Prefer a step without an obstacle. It may fix an unavailable server, so that the last available one can stop later.
   const auto index = find_possible_step().value_or(next_step());
   if (index != next_step()) std::swap(record_.steps[index], record_.steps[next_step()]);
   open_step(next_step(), direction_);
@@ -326,7 +326,7 @@ void machine::check_server() {
 
 void machine::conclude_check(const result<void>& checked) {
   const bool is_forward = step_.way == direction::forward;
-  // The way back does not wait for a node that is down.
+  // A rollback does not wait for a node that is down.
   if (!checked && (is_forward || grid_.node(grid_.server(step_.server).node) != node_state::down)) {
     cause_ = checked.error();
     const bool may_be_disk = cause_.code == errc::io_error || cause_.code == errc::outcome_unknown;
@@ -361,7 +361,7 @@ void machine::conclude_step(const result<void>& verdict) {
   note_failure(step_.index, verdict.error().message);
   // A server on a node that is down gets the previous descriptor when that node returns.
   if (step_.way == direction::back && grid_.node(server.node) != node_state::down) {
-    // The previous descriptor fails too. Going on would stop members that still serve, so an operator must ask.
+    // The previous descriptor fails too. Continuing would stop working servers, so that needs an explicit undo.
     if (record_.switched != 0 && !record_.is_undo_asked) return interrupt(verdict.error());
     failure_on_way_back_ = verdict.error().message;
   }

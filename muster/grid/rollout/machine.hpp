@@ -27,15 +27,16 @@ class machine {
   /// `grid` must outlive this object.
   machine(record progress, scope changes, const grid_view& grid);
 
-  /// Call one of these two, once: for a new record from `plan`, or for a stored one.
+  /// Call exactly one of these, once: `begin` for a new record from `plan`, or `resume` for a stored record.
   void begin();
   void resume();
 
   /// An operator now waits for the rollout.
   void handle_request(goal wanted, const std::string& user);
-  /// An outcome is ignored if a later effect has superseded its own.
+  /// Handles the outcome of an effect. Ignores it if a later effect has superseded that effect.
   void handle_outcome(std::uint64_t ticket, const result<void>& outcome);
-  /// The change of this effect may not be stored. `stored` is the database's record of an update, or null.
+  /// Storing this effect's change has failed, or its outcome is unknown. `stored` is the database's record of an
+  /// update, or null.
   void handle_refusal(std::uint64_t ticket, const error& cause, const record* stored);
   /// Ends at once, and stores nothing.
   void abandon(const error& cause);
@@ -49,7 +50,7 @@ class machine {
 
   [[nodiscard]] const record& progress() const noexcept { return record_; }
   [[nodiscard]] direction current_direction() const noexcept { return direction_; }
-  /// It is storing its last change, so it can no longer turn back.
+  /// Whether the rollout is storing its last change or has ended, so that it can no longer be undone.
   [[nodiscard]] bool is_ending() const noexcept { return phase_ >= phase::committing; }
   /// Whether a server of the application is withdrawn or down because of this rollout.
   [[nodiscard]] bool is_replacing_in(const std::string& application) const;
@@ -120,11 +121,11 @@ class machine {
 
   void turn_back(const std::string& reason);
   void note_failure(std::size_t index, const std::string& message);
-  /// A server that has failed after its proof.
+  /// Finds a server that has failed after it passed its step.
   [[nodiscard]] std::optional<step_failure> find_late_failure() const;
   [[nodiscard]] bool has_next_step() const noexcept;
   [[nodiscard]] std::size_t next_step() const noexcept;
-  /// What stands in the way of the next step, or of the commit if no step is left.
+  /// The obstacle to the next step, or to the commit if no step is left.
   [[nodiscard]] std::optional<obstacle> find_next_obstacle() const;
   /// The first of the remaining steps that has no obstacle.
   [[nodiscard]] std::optional<std::size_t> find_possible_step() const;

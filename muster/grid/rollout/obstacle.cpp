@@ -12,7 +12,7 @@ bool can_run_servers(const std::string& node, const grid_view& grid) {
   return state == node_state::up || state == node_state::awaited;
 }
 
-/// Where the rollout puts the server. Empty if it removes the server.
+/// The node on which the rollout puts the server. Empty if it removes the server.
 const std::string& destination_of(const server_view& server, const record& progress) {
   return stored_direction(progress) == direction::forward ? server.target_node : server.previous_node;
 }
@@ -45,7 +45,7 @@ std::vector<obstacle> find_obstacles(const disruption& wanted, const record& pro
   const auto unfit_node = wanted.what == disruption::kind::removal ? find_unfit_node(progress, changes, grid) : "";
   if (progress.allows_down_nodes && unfit_node.empty()) return {};
   std::vector<obstacle> out;
-  // A server remains the only one of its service if the update adds others on drained nodes.
+  // Servers that the update adds on drained nodes do not count, so a service's only server may still be restarted.
   const auto is_added_in_vain = [&](const instance& one) {
     return changes.added.contains(one.server) && grid.server(one.server).is_disabled;
   };

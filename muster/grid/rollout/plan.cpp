@@ -57,7 +57,8 @@ void leave_out(record& progress, std::size_t index) {
 bool may_leave_out(const record& progress, std::size_t index, const grid_view& grid) {
   const auto server = grid.server(progress.steps.at(index).server);
   if (server.application.empty() || (progress.is_restart() && server.is_disabled)) return true;
-  // The end of an update stops the servers that it removes or moves, so one of their successors must have started.
+  // Do not skip the only remaining step if it adds or moves a server. The commit stops the removed and moved servers,
+  // so at least one replacement must have started.
   const bool is_in_place = server.is_reported && server.node == server.target_node;
   if (!progress.is_restart() && progress.steps.size() == 1 && !is_in_place) return false;
   const auto node = grid.node(server.target_node);

@@ -12,20 +12,20 @@ namespace muster::rollout {
 /// The stored format has no field for the direction, only the reason for going back.
 [[nodiscard]] direction stored_direction(const record& progress);
 
-/// Gives a new record a step for each server. Those that serve come last, so that their groups get help first. Fails
+/// Gives a new record a step for each server. Healthy servers come last, so that broken ones are replaced first. Fails
 /// like `leave_out_down_nodes`.
 [[nodiscard]] result<record> plan(record options, const std::vector<std::string>& servers, const grid_view& grid);
 
 /// Whether the rollout goes on without the nodes that are down.
 [[nodiscard]] bool skips_down_nodes(const record& progress);
-/// The server of an update then gets the target when the rollout is complete.
+/// Skips a step. In an update, the skipped server gets the target descriptor when the rollout is complete.
 void leave_out(record& progress, std::size_t index);
 [[nodiscard]] bool may_leave_out(const record& progress, std::size_t index, const grid_view& grid);
-/// Leaves out the unproven steps whose nodes are down. Unless `is_allowed`, it fails with `conflict` if there is one.
+/// Skips the unfinished steps whose nodes are down. If there is one and `is_allowed` is false, fails with `conflict`.
 [[nodiscard]] result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_view& grid);
 
 [[nodiscard]] std::vector<std::string> nodes_of(const record& progress, const grid_view& grid);
-/// No node or server is about to return, and the missing ones leave each service an instance to spare.
+/// True if no node or server is about to return, and each service keeps a spare instance without the missing nodes.
 [[nodiscard]] bool is_safe_to_resume(const record& progress, const scope& changes, const grid_view& grid);
 /// The first step whose node is down, if going on without it would stop the last instance of a service.
 [[nodiscard]] std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes,

@@ -5,11 +5,11 @@
 
 namespace muster::trust {
 
-/// What the authority has signed about a peer. The default value stands for a peer without a certificate.
+/// The facts in a peer's certificate, which the CA has signed. The default value means that the peer has none.
 struct credential {
   std::string name{};
   bool is_server{false};
-  /// When the certificate was made, by the authority's clock. If it does not say, an earlier time.
+  /// When the certificate was issued, by the CA's clock. If the certificate does not record that, an earlier time.
   std::int64_t made_ms{0};
   bool may_run_programs{true};
 };

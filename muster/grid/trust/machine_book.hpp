@@ -17,12 +17,12 @@ struct deployed_program {
   friend auto operator<=>(const deployed_program&, const deployed_program&) = default;
 };
 
-/// What a replica remembers of a machine. The order of the members is the stored format.
+/// A replica's record of one machine. The order of the members is the stored format.
 struct machine_record {
   static constexpr std::size_t former_programs_max = 256;
 
-  std::string node_host{};     ///< from which its node has last called; empty if it has not, or was forgotten
-  std::string replica_host{};  ///< likewise for its replica
+  std::string node_host{};     ///< the host from which its node last connected; empty if unknown or forgotten
+  std::string replica_host{};  ///< the host from which its replica last connected, or empty
   bool runs_programs{false};
   bool was_server{false};  ///< it has shown a server's certificate, with which it can copy the database
   std::int64_t newest_certificate_ms{0};
@@ -35,7 +35,7 @@ struct machine_record {
 /// The machines that a replica has met, by name. Sans-IO, and owned by one strand.
 class machine_book {
  public:
-  /// Beyond it, the machine that has not changed for longest goes.
+  /// At this limit, adding a machine evicts the least recently changed one.
   static constexpr std::size_t machines_max = 20'000;
 
   /// `stored` is an earlier result of `encode`. Anything else gives an empty book.
@@ -45,7 +45,7 @@ class machine_book {
   [[nodiscard]] const machine_record& get(const std::string& name) const;
   [[nodiscard]] bool has(const std::string& name) const { return machines_.contains(name); }
   [[nodiscard]] const std::map<std::string, machine_record>& all() const noexcept { return machines_; }
-  /// Returns false if that changes nothing.
+  /// Sets the machine's record. Returns false if the record is unchanged.
   bool put(const std::string& name, machine_record record, std::int64_t now_ms);
   [[nodiscard]] bytes encode() const;
 

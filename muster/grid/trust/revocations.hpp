@@ -11,23 +11,23 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/trust/credential.hpp"
 
-/// Which certificates count no longer; see docs/internals/adr/0041-revocations-only-grow.md.
+/// The list of revoked certificates; see docs/internals/adr/0041-revocations-only-grow.md.
 namespace muster::trust {
 
-/// For each name, the time in ms up to which the certificates that were made for it are revoked.
+/// Maps a name to a time in ms. All certificates issued for that name up to that time are revoked.
 using revocations = std::map<std::string, std::int64_t>;
 
 inline constexpr std::size_t revocations_max = 1000;
 
 [[nodiscard]] bool is_revoked(const revocations& list, const credential& certificate);
-/// Whether `list` revokes all that this entry of another list does.
+/// Whether `list` already revokes every certificate that `entry` revokes.
 [[nodiscard]] bool includes(const revocations& list, const revocations::value_type& entry);
 
 /// Whether `merge` would take the entry. A time far ahead of `now_ms` would block the name for good, so it is refused.
 [[nodiscard]] result<void> check_entry(const revocations& list, const revocations::value_type& entry,
                                        std::int64_t now_ms);
-/// Adds what `offered` revokes beyond `list`, and returns the names that have changed. Nothing is ever taken back, so
-/// lists may be merged in any order.
+/// Adds the revocations of `offered` to `list`, and returns the names that have changed. A revocation is never undone,
+/// so lists may be merged in any order.
 [[nodiscard]] std::vector<std::string> merge(revocations& list, const revocations& offered, std::int64_t now_ms);
 
 /// The content of the file `revocations`.

@@ -43,7 +43,7 @@ struct id_range {
   std::uint64_t count{0};
 };
 
-/// A kernel without user namespaces maps all users.
+/// The user ids that this process's user namespace maps. A kernel without user namespaces maps all of them.
 std::vector<id_range> mapped_users() {
   std::ifstream map{"/proc/self/uid_map"};
   if (!map) return {{.count = std::numeric_limits<uid_t>::max()}};
@@ -71,8 +71,8 @@ bool can_switch_users() {
   return setting != "deny";
 }
 
-/// Whether this process is root also outside its user namespace. The mapping shows only the next namespace; the
-/// kernel's own files belong to the machine's root, however deeply the namespaces are nested.
+/// Whether this process is also root outside its user namespace. The uid map shows only the parent namespace. So this
+/// also checks the owner of a kernel file, which is the machine's root however deeply the namespaces are nested.
 bool is_root_outside() {
   struct stat file {};
   if (::geteuid() != 0) return false;

@@ -14,7 +14,7 @@
 namespace muster::os {
 namespace {
 
-/// It is never closed, because the signal handler may run at any time.
+/// The eventfd that SIGCHLD triggers. It is never closed, because the signal handler may run at any time.
 int child_event() {
   static const int event = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   return event;

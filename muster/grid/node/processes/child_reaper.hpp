@@ -20,12 +20,12 @@ struct process_exit {
   std::optional<int> exit_code{};  ///< nothing after a signal
 };
 
-/// Makes this process the parent of its descendants' orphans, and reaps its children. It leaves alone the children in
-/// this process's own group, which a plug-in may wait for, unless this is process 1. A process has one reaper at a
+/// Reaps this process's children, and makes it a subreaper, which inherits orphaned descendants. Unless this is process
+/// 1, it skips children in this process's own group, because a plug-in may wait for them. A process has one reaper at a
 /// time. Any thread may call it.
 class child_reaper {
  public:
-  /// A wish for the exit status of one process.
+  /// A request to keep the exit status of one process.
   struct claim {
     pid_t pid{};
     std::optional<process_exit> exit{};  ///< guarded by the reaper's mutex
@@ -40,7 +40,7 @@ class child_reaper {
   /// Ends the claim. The status is unknown if the process still runs, or if another process was its parent.
   [[nodiscard]] std::optional<process_exit> take_exit(claim& claimed);
 
-  /// Reaps the children that have ended. Returns false if some must wait; then call it again soon.
+  /// Reaps the children that have exited. Returns false if some cannot be reaped yet; then call it again soon.
   [[nodiscard]] bool reap_ended();
 
  private:

@@ -9,7 +9,7 @@
 namespace muster::os {
 namespace {
 
-/// Its value is the name of the private variable.
+/// This variable holds the name that was passed to `set_private_variable`.
 constexpr const char* private_name_variable = "MUSTER_PRIVATE_VARIABLE";
 
 /// `$NAME` or `${NAME}`.

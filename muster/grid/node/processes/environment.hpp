@@ -46,7 +46,7 @@ class environment {
  private:
   [[nodiscard]] std::string expanded(std::string_view text) const;
 
-  /// A name that ends with `_` stands for all that begin with it.
+  /// A copy without these variables. A name that ends with `_` is a prefix, and matches all names that begin with it.
   [[nodiscard]] environment without(std::initializer_list<std::string_view> names) const;
 
   std::map<std::string, std::string, std::less<>> variables_;

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::uint64_t environment_file_bytes_max = std::uint64_t{512} << 10U;
 
-/// Another user who can write in the folder could put a link to any file there.
+/// Whether `file` is directly in `folder`, and only the node's user can write there. Another user with write access
+/// could plant a link to any file.
 bool is_offered_in(const std::filesystem::path& folder, const std::filesystem::path& file) {
   struct stat status {};
   return !folder.empty() && file == folder / file.filename() && ::stat(folder.c_str(), &status) == 0 &&

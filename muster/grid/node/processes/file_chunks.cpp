@@ -68,7 +68,8 @@ class text_file {
   [[nodiscard]] bytes identity() const { return file_identity(fd_.get()); }
   [[nodiscard]] bool is_empty() const noexcept { return size_ == 0; }
 
-  /// Takes the lines that it has found off `count`, unless that is negative.
+  /// Finds where the last `count` lines begin, and subtracts the number of lines found from `count`. A negative count
+  /// means all lines, and is left unchanged.
   [[nodiscard]] result<file_position> find_last_lines(std::int32_t& count, std::uint64_t not_before = 0) const {
     const auto first = not_before <= size_ ? not_before : 0;
     if (count < 0 || is_empty()) return position_at(first);
@@ -87,8 +88,9 @@ class text_file {
     return position_at(first);
   }
 
-  /// Reads at the position `from`, whichever file that was in. Fails with `not_found` unless this file has the bytes
-  /// that preceded it. One read gets these bytes and the text, because the file may be truncated between two reads.
+  /// Reads at `from`, which may have been recorded in another file. Fails with `not_found` unless `from.preceding`
+  /// matches this file. One read gets both those bytes and the text, because the file may be truncated between two
+  /// reads.
   [[nodiscard]] result<file_chunk> read_after(const file_position& from, std::uint32_t bytes_max) const {
     const std::size_t known = from.preceding.size();
     if (from.offset > size_ || known != std::min(from.offset, preceding_bytes_max)) return position_lost();

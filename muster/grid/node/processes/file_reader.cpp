@@ -97,7 +97,7 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
                                    const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
   if (!file) return done(fail(file.error()));
-  // IceGrid's clients expect the lines of one file.
+  // Only the output of non-Ice programs includes the rotated file, because IceGrid's clients expect a single file.
   const bool is_own_output = request.kind != file_kind::log || request.log == node_protocol::journal_log;
   const auto scope = is_own_output && is_without_ice(plan) ? last_lines_in::both_files : last_lines_in::file;
   const auto read = [request, scope](const std::filesystem::path& path) { return read_chunk(path, request, scope); };

@@ -27,10 +27,11 @@ class file_reader {
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);
-  /// Likewise for the output that a removed server has left. Its user is the owner of the file.
+  /// Like `read_server_file`, for the output that a removed server has left. Reads as the file's owner.
   void read_left_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                       const node_protocol::inspection_done& done);
-  /// Likewise for `read_last_lines` of the server's journal, or without one of its standard error.
+  /// Reads the last lines of the server's journal, or of its standard error if it has no journal. Reads as the server's
+  /// user, like `read_server_file`.
   void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
                          const node_protocol::inspection_done& done);
   /// Waits for the reads in progress. Reads that are requested later get no answer.

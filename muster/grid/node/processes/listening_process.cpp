@@ -76,7 +76,7 @@ std::optional<std::set<std::string>> read_sockets(const directory& process_dir) 
   return out;
 }
 
-/// The names of a process's sockets. Nothing if this process may not read them, as when the other has a capability.
+/// The names of a process's sockets. Nullopt if they cannot be read, for example because that process has a capability.
 std::optional<std::set<std::string>> sockets_of(pid_t pid) {
   const auto process_dir =
       directory::open_or_make("/proc").and_then([&](const auto& proc) { return proc.open_child(std::to_string(pid)); });
@@ -89,7 +89,7 @@ std::optional<std::set<std::string>> sockets_of(pid_t pid) {
   return read_sockets(*process_dir);
 }
 
-/// The table has the address as words of four bytes in this machine's order.
+/// Formats an address as /proc/net/tcp does: as 32-bit words in host byte order.
 std::string table_text_of(std::span<const std::uint8_t> address, std::uint16_t port) {
   std::string out;
   for (; !address.empty(); address = address.subspan(4)) {
@@ -100,7 +100,7 @@ std::string table_text_of(std::span<const std::uint8_t> address, std::uint16_t p
   return fmt::format("{}:{:04X}", out, port);
 }
 
-/// Nothing if the socket has closed.
+/// Finds the client's socket. Returns nullopt if it has closed.
 std::optional<listed_socket> calling_socket_of(const local_connection& connection) {
   const auto called_port = fmt::format(":{:04X}", connection.called_port);
   const std::span<const std::uint8_t> address{connection.address};
@@ -140,7 +140,7 @@ std::vector<pid_t> relatives_of(pid_t server) {
   const auto processes = list_processes();
   for (std::size_t known = 0; std::exchange(known, found.size()) != found.size();) {
     for (const auto& one : processes) {
-      // Any user can set a mark, and then start a program that becomes root.
+      // Do not trust the mark of a root process: any user can set a mark, and then run a setuid program.
       const bool is_marked = mark != 0 && one.mark == mark && user.value_or(0) != 0 && user_of(one.pid) == user;
       if (is_marked || found.contains(one.parent)) found.insert(one.pid);
     }
@@ -151,7 +151,7 @@ std::vector<pid_t> relatives_of(pid_t server) {
 }  // namespace
 
 bool belongs_to_server(const local_connection& connection, pid_t server) {
-  // The kernel may skip a row of its table if another one goes while it is being read.
+  // Retry, because the kernel may skip a row of its table if another row is removed during the read.
   auto socket = calling_socket_of(connection);
   for (int retries = 2; !socket && retries > 0; --retries) socket = calling_socket_of(connection);
   const auto has_it = [&](pid_t pid) { return may_have(pid, *socket); };

@@ -15,20 +15,20 @@ namespace muster::os {
 [[nodiscard]] std::optional<pid_t> find_listening_process(std::span<const pid_t> candidates,
                                                           const std::set<std::uint16_t>& ports);
 
-/// Whether `pid` listens on the TCP port. If this process may not read that one's open files, it is enough that the
-/// socket belongs to the same user.
+/// Whether `pid` listens on the TCP port. If the open files of `pid` cannot be read, it is enough that the listening
+/// socket belongs to the user of `pid`.
 [[nodiscard]] bool listens_on(pid_t pid, std::uint16_t port);
 
-/// A TCP connection between two sockets of this machine, as its caller has it.
+/// A TCP connection between two sockets of this machine, seen from the client's side.
 struct local_connection {
-  std::array<std::uint8_t, 16> address{};  ///< the caller's; one of IPv4 is mapped
+  std::array<std::uint8_t, 16> address{};  ///< the client's address; an IPv4 address is mapped to IPv6
   std::uint16_t port{0};
   std::uint16_t called_port{0};
 };
 
-/// Whether the calling socket belongs to the process `server`, to a descendant, or to a process with the same mark and
-/// the same user. Any user can set a mark, so that alone proves nothing. A process whose open files this one may not
-/// read counts as having all sockets of its user.
+/// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same mark and
+/// the same user. The mark alone is not enough, because any user can set it. If a process's open files cannot be read,
+/// all sockets of its user count as its own.
 [[nodiscard]] bool belongs_to_server(const local_connection& connection, pid_t server);
 
 }  // namespace muster::os

@@ -61,8 +61,8 @@ result<void> check_no_icegridnode(const directory& servers) {
   return {};
 }
 
-/// Also gives a bare file its envelope, because its content may not change for years. If that fails, the next start
-/// tries again.
+/// Reads a state file. A file in the old format without an envelope is rewritten with one now, because the next regular
+/// write may be years away. If the rewrite fails, the next start tries again.
 template <typename Decode>
 result<bytes> read_and_seal(const std::filesystem::path& file, Decode decode) {
   auto found = read_file(file, state_file_bytes_max);
@@ -148,7 +148,7 @@ result<void> node_directory::forget_grid() const {
 }
 
 void node_directory::store_adoption(const std::string& server, const bytes& content) const {
-  // The content follows its size, so one write replaces it, and a kill never leaves the file empty.
+  // The record has a length prefix, so it can be overwritten without truncation, and a kill never leaves it empty.
   byte_writer out;
   out.blob(content);
   const auto record = std::move(out).take();

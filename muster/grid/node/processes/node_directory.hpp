@@ -21,14 +21,14 @@ struct node_directory {
   directory adoption;          ///< `muster/adoption/`: a `grid_node::adoption_record` for each running server
   directory starts;            ///< `muster/starts/`: see start_records.hpp
   directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained
-  bool was_drained;            ///< when `open` was called
+  bool was_drained;            ///< whether the node was drained when `open` was called
 
   /// Fails with `locked` if another node uses the directory.
   [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
 
   /// Stores whether the server is enabled. Returns after the change is synced to disk.
   [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
-  /// Writes a byte that leaves no trace. Fails with `storage_full` or `io_error` if the disk is to blame.
+  /// Tests the disk by writing one byte to an unnamed file. A disk failure gives `storage_full` or `io_error`.
   [[nodiscard]] result<void> check_writing() const;
   [[nodiscard]] result<void> store_drained(bool is_drained) const;
   /// The file `muster/grid` has an encoded `known_grid`.
@@ -38,13 +38,14 @@ struct node_directory {
   /// The file `muster/plans` has encoded `stored_plans`. If they cannot be written, the old ones are deleted.
   [[nodiscard]] result<void> store_plans(const bytes& content) const;
   [[nodiscard]] result<bytes> read_plans() const;
-  /// They outlast `forget_grid`, because a stolen certificate stays stolen.
+  /// `forget_grid` keeps this file, because a stolen certificate must stay revoked.
   [[nodiscard]] state_file revocations_file() const { return {state.path_of("revocations")}; }
-  /// Also deletes the plans, and the servers that an agent has noted, through which it would find that grid again.
+  /// Deletes the grid file and the plans. Also deletes the agent's list of server agents, through which it would find
+  /// the old grid again.
   [[nodiscard]] result<void> forget_grid() const;
-  /// If it cannot write the record, it deletes the old one.
+  /// Stores the server's adoption record. If the write fails, deletes the old record.
   void store_adoption(const std::string& server, const bytes& content) const;
-  /// Empty if there is none.
+  /// Returns the server's adoption record, or no bytes if it has none.
   [[nodiscard]] result<bytes> read_adoption(const std::string& server) const;
 
  private:

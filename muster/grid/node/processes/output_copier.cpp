@@ -36,7 +36,7 @@ constexpr std::size_t pipe_bytes_max = std::size_t{1} << 20U;
 /// The reading end of a pipe, and the file for its content.
 using stream_fds = std::array<int, 2>;
 
-/// A `journal_request` as it travels. Both processes run the same program.
+/// The wire form of a `journal_request`. A raw struct is enough, because both processes run the same program.
 struct journal_fields {
   std::array<char, PATH_MAX> path{};
   std::uint64_t bytes_max{0};
@@ -90,7 +90,8 @@ file_descriptor hand_over_pipe(int socket, const file_descriptor& file, const jo
   const file_descriptor read_end{ends[0]};
   file_descriptor write_end{ends[1]};
   ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
-  // The program opens /dev/stderr with its own user's rights. Only those who may trace it can reach the pipe.
+  // Let any user open the pipe, because the program opens /dev/stderr as its own user. This is safe: only a process
+  // that may ptrace the program can reach the pipe.
   ::fchmod(write_end.get(), DEFFILEMODE);
   return ask_copier(socket, stream_fds{read_end.get(), file.get()}, journal) ? std::move(write_end) : file_descriptor{};
 }
@@ -100,7 +101,7 @@ class copier_loop {
   void run() {
     while (watched_.size() > 1 || watched_.front().fd >= 0) {
       reopen_if_due();
-      // The kernel looks at the socket first. So the pipes show all that was written before a request.
+      // poll(2) checks the socket first. So when it reports a request, it also reports all output written before that.
       if (::poll(watched_.data(), watched_.size(), reopen_interval.count()) <= 0) continue;
       // Standard output comes first, because an error is more often the last thing that a program writes.
       for (std::size_t index = 1; index < watched_.size(); ++index) {
@@ -135,7 +136,7 @@ class copier_loop {
     for (auto& one : targets_) one.reopen_if_gone();
   }
 
-  /// Returns false at the end of the pipe. What the disk refuses is dropped, so that a full disk stops no program.
+  /// Returns false at the end of the pipe. Output that cannot be written is dropped, so a full disk stops no program.
   bool copy(std::size_t index) {
     const auto size = ::read(watched_[index].fd, buffer_->data(), buffer_->size());
     if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
@@ -187,7 +188,7 @@ class copier_loop {
 
   instant reopen_at_{};
   std::vector<pollfd> watched_{{STDOUT_FILENO, POLLIN, 0}};  ///< the socket, and then the pipes
-  std::vector<target> targets_ = std::vector<target>(1);     ///< at the index of their pipes
+  std::vector<target> targets_ = std::vector<target>(1);     ///< parallel to `watched_`
   const std::unique_ptr<buffer> buffer_{std::make_unique_for_overwrite<buffer>()};
 };
 
@@ -197,11 +198,12 @@ file_descriptor output_copier::pipe_to(file_descriptor file, const journal_reque
   if (!file || program_.empty()) return file;
   const std::lock_guard lock{mutex_};
   auto pipe = socket_ ? hand_over_pipe(socket_.get(), file, journal) : file_descriptor{};
-  // A copier that has not answered may still read its pipe, so the next one gets another.
+  // A copier that has not answered may still read the first pipe, so the new copier gets a new pipe.
   if (!pipe && start()) pipe = hand_over_pipe(socket_.get(), file, journal);
   if (pipe) return pipe;
   socket_ = {};
-  if (!journal.path.empty()) ::unlink(journal.path.c_str());  // readers would take it for all of the output
+  // Without a copier the journal is not written. Delete it, or readers would mistake it for the complete output.
+  if (!journal.path.empty()) ::unlink(journal.path.c_str());
   return file;
 }
 
@@ -226,7 +228,7 @@ bool output_copier::start() {
 
 int copy_output() {
   ::prctl(PR_SET_NAME, output_copier_name.data());
-  // A service manager signals all processes at once, and the programs still have their last lines to write.
+  // Ignore these signals: a service manager signals all processes at once, and the programs' last lines must be copied.
   for (const int number : {SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2, SIGXFSZ})
     std::ignore = std::signal(number, SIG_IGN);
   copier_loop{}.run();

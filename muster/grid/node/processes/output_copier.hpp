@@ -40,7 +40,7 @@ class output_copier {
 
   const std::string program_;
   std::mutex mutex_;
-  file_descriptor socket_;  ///< to the process, if one runs; guarded by `mutex_`
+  file_descriptor socket_;  ///< connected to the copier's process, if one runs; guarded by `mutex_`
 };
 
 /// The main function of the copier's process. Its standard output is the socket to the node.

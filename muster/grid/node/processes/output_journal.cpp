@@ -17,10 +17,10 @@
 namespace muster::os {
 namespace {
 
-/// One write may hold very many short lines, and the file is rotated only between two writes.
+/// Limits the size of one write. The input may hold many short lines, and the file is rotated only between writes.
 constexpr std::size_t journal_write_bytes = 65536;
 
-/// The bytes at the end that begin a character of UTF-8, but do not complete it.
+/// The length of the incomplete UTF-8 character at the end of the text, or 0.
 std::size_t unfinished_bytes_of(std::string_view text) {
   for (std::size_t count = 1; count <= std::min<std::size_t>(text.size(), 3); ++count) {
     const auto length = std::countl_one(static_cast<unsigned char>(text[text.size() - count]));

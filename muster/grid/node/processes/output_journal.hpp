@@ -23,7 +23,7 @@ class output_journal {
   /// The file gets the owner and the mode of `model`. `bytes_max` may be 0, for no limit.
   output_journal(std::filesystem::path path, std::uint64_t bytes_max, const struct stat& model);
 
-  /// Drops what the disk refuses. `stream` is `stdout` or `stderr`.
+  /// Appends the text, or drops it if the write fails. `stream` is `stdout` or `stderr`.
   void append(std::string_view stream, std::string_view text, std::int64_t time_ms);
   /// Makes a new file if an operator has deleted or moved the open one.
   void reopen_if_gone();
@@ -32,7 +32,7 @@ class output_journal {
  private:
   struct stream_state {
     bool is_within_line{false};
-    std::string held{};  ///< the beginning of a character, which must not be parted from its end
+    std::string held{};  ///< an incomplete UTF-8 character, held back until its remaining bytes arrive
   };
 
   void open();
@@ -44,7 +44,8 @@ class output_journal {
   const struct stat model_;
   file_descriptor file_;
   std::map<std::string, stream_state> streams_;
-  /// Whose unfinished line ends the file: that of a stream, or with an empty name that of an earlier process.
+  /// The stream whose unfinished line ends the file, if any. An empty name means that an earlier process wrote the
+  /// line.
   std::optional<std::string> open_line_of_;
 };
 

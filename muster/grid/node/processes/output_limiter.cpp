@@ -67,7 +67,7 @@ void output_limiter::bring_back(const std::string& name, held_file& held) const 
     ::lseek(fresh.get(), 0, SEEK_END);
     copy_until_end(held.file.get(), start, fresh.get(), 2 * bytes_max_);
   }
-  // A moved file keeps what it had.
+  // Truncate a moved file to its size at the move, and a deleted file to zero.
   const off_t kept = status.st_nlink == 0 ? 0 : start;
   if (kept < status.st_size) std::ignore = ::ftruncate(held.file.get(), kept);
   held.size_when_gone = kept;
@@ -98,7 +98,7 @@ bool output_limiter::limit(const directory& logs, const std::string& name) const
   const auto copy_name = name + ".1";
   ::unlinkat(logs.fd(), copy_name.c_str(), 0);
   const auto copy = logs.open_file(copy_name, O_WRONLY | O_CREAT | O_EXCL);
-  // The whole file is kept if it is not far too large, so that a reader finds its position in the copy.
+  // Copy the whole file if it is below twice the limit, so that a reader's offset is still valid in the copy.
   const auto kept_bytes_max = 2 * bytes_max_;
   const auto start =
       std::cmp_less(status.st_size, kept_bytes_max) ? 0 : status.st_size - static_cast<off_t>(bytes_max_);

@@ -16,7 +16,7 @@ namespace muster::os {
 /// thread, because a disk may hang.
 class output_limiter {
  public:
-  /// `servers` has a folder for each server, and outlives this object. `on_loss` learns of a copy that has failed.
+  /// `servers` has a directory for each server, and outlives this object. `on_loss` is called when a copy fails.
   output_limiter(std::string output_directory, const directory& servers, std::uint64_t bytes_max,
                  std::function<void(const error&)> on_loss);
 
@@ -40,7 +40,7 @@ class output_limiter {
   const directory& servers_;
   const std::uint64_t bytes_max_;
   const std::function<void(const error&)> on_loss_;
-  std::map<std::string, held_file> held_;  ///< by name; it belongs to the strand
+  std::map<std::string, held_file> held_;  ///< by file name; used only on the strand
   strand strand_{{.name = "output"}};
 };
 

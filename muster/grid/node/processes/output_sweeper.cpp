@@ -17,7 +17,7 @@ constexpr std::chrono::seconds sweep_interval_max{600};
 constexpr auto output_endings =
     std::to_array<std::string_view>({".out", ".err", ".lines", ".out.1", ".err.1", ".lines.1"});
 
-/// Empty unless the name is that of a server's output.
+/// The id of the server to which this output file belongs. Empty if the name is not that of an output file.
 std::string server_of_output(const std::string& name) {
   const auto* ending = std::ranges::find_if(output_endings, [&](std::string_view one) { return name.ends_with(one); });
   return ending != output_endings.end() ? name.substr(0, name.size() - ending->size()) : "";

@@ -11,11 +11,12 @@ namespace muster::os {
 /// Deletes the output files of servers that the node no longer has. It has its own thread, because a disk may hang.
 class output_sweeper {
  public:
-  /// `servers` has a folder for each server, and outlives this object. A file goes when it has not changed for
+  /// `servers` has a directory for each server, and outlives this object. A file is deleted when it has not changed for
   /// `kept_time`.
   output_sweeper(std::string output_directory, const directory& servers, std::chrono::seconds kept_time);
 
-  /// Lets the time of the server's files begin now. Call it before its folder goes. Any thread may call it.
+  /// Starts the retention time of the server's output files. Call it before deleting the server's directory. Any thread
+  /// may call it.
   void note_removal(const std::string& server) const;
 
  private:

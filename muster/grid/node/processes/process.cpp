@@ -23,7 +23,7 @@ result<process> process::open(pid_t pid) {
 }
 
 result<process> process::open(const process_id& id) {
-  // Open first, and compare then: if the process still has the pid now, the pidfd is its own.
+  // Open first, then compare. If the process still has the pid afterwards, the pidfd refers to that process.
   auto opened = open(id.pid);
   if (!opened) return opened;
   if (const auto listed = read_process(id.pid); listed && listed->id() == id) return opened;

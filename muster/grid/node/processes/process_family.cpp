@@ -13,15 +13,16 @@
 namespace muster::os {
 namespace {
 
-/// A guess, for a server that publishes other ports than it listens on. Every Ice program has threads, and a shell
-/// none.
+/// A heuristic for finding a server that publishes other ports than it listens on. Every Ice program has several
+/// threads, whereas a shell has one.
 bool looks_like_ice_server(const listed_process& member) {
   return member.thread_count > 1 && std::ranges::any_of(command_line_of(member.pid), [](const std::string& argument) {
            return argument.starts_with("--Ice.Config=");
          });
 }
 
-/// `su` and `sudo` remove the mark. What they leave in the background becomes a child of the node.
+/// Recognizes a server that `su` or `sudo` has left in the background. It has lost its mark, and has become a child of
+/// the node.
 bool is_unmarked_orphan(const listed_process& listed, const std::string& configuration) {
   if (listed.mark != 0 || configuration.empty() || listed.parent != ::getpid()) return false;
   return std::ranges::any_of(command_line_of(listed.pid), [&](const std::string& argument) {
@@ -56,7 +57,7 @@ process_family::member_list process_family::members_in(const std::vector<listed_
                            (server_.mark != 0 && is_unmarked_orphan(listed, server_.configuration));
     if (!is_member || listed.pid == node) continue;
     pids.insert(listed.pid);
-    // The node would wait forever for a process that it may not end.
+    // Skip a process that the node may not signal, because the node would wait for it forever.
     if (::kill(listed.pid, 0) == 0 || errno != EPERM) members.push_back(listed);
   }
   known_.clear();
@@ -109,7 +110,7 @@ void process_family::note_registration(const grid_node::note_registration& regis
     ports_.insert(static_cast<std::uint16_t>(std::strtoul(endpoint.port.c_str(), nullptr, 10)));
   }
   if (!registration.is_last) return;
-  // Most servers are the child itself, which saves the list of all processes.
+  // Most servers are the node's direct child. Checking that first avoids listing all processes.
   if (const pid_t pid = watched_.pid(); role_ == role::child && find_listening_process({&pid, 1}, ports_)) {
     role_ = role::registered;
   } else if (!watch_registrant(members_in(list_processes()))) {
@@ -165,7 +166,7 @@ result<void> process_family::signal(int number, grid_node::signal_scope scope, b
     const bool is_repetition = asks_to_end && number != SIGKILL && !asked_to_end_.insert(member.id()).second;
     if (!is_repetition) signal_member(member, number);
   }
-  // The list lacks a process that the node may not signal, so this reports that.
+  // `members` omits processes that the node may not signal. Signal the watched one directly, to report that error.
   return number == SIGKILL ? watched_.signal(number) : result<void>{};
 }
 

@@ -45,11 +45,11 @@ class process_family {
   };
   /// Call it when `watched` has ended. The listing of `processes` must have begun after that end.
   [[nodiscard]] progress handle_end(const std::vector<listed_process>& processes);
-  /// How the server's process has ended. If only its start script could learn that, how the script has ended.
+  /// The exit status of the server's process. If a start script has reaped that process, the script's status instead.
   [[nodiscard]] process_exit exit_status() const;
 
  private:
-  /// What `watched_` is to the server.
+  /// The role of `watched_` in the server.
   enum class role : std::uint8_t { child, descendant, registered, leftover };
   using member_list = std::vector<listed_process>;  ///< the oldest first
 

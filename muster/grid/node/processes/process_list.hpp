@@ -28,8 +28,8 @@ struct listed_process {
   std::size_t thread_count{};
   bool has_ended{false};            ///< it is a zombie
   std::uint64_t mark{};             ///< see process_mark.hpp; only `list_processes` reads it
-  std::uint64_t processor_ticks{};  ///< with those of the children that it has waited for
-  std::uint64_t children_ticks{};   ///< their share of that
+  std::uint64_t processor_ticks{};  ///< CPU time, including that of the children that it has reaped
+  std::uint64_t children_ticks{};   ///< the children's share of `processor_ticks`
   std::uint64_t resident_pages{};
 
   [[nodiscard]] process_id id() const { return {start_ticks, pid}; }

@@ -41,7 +41,7 @@ class process_table {
   void remove(const std::string& server);
   [[nodiscard]] std::size_t size() const;
 
-  /// The result of a `list_processes` that began after `time`. Servers that end together share one.
+  /// The result of a `list_processes` that began after `time`. Servers that exit together share one listing.
   [[nodiscard]] std::shared_ptr<const std::vector<listed_process>> processes_after(time_point time);
 
  private:

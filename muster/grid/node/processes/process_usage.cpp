@@ -36,7 +36,7 @@ std::map<std::string, process_group> processes_by_server(const node_protocol::us
   return out;
 }
 
-/// The parent of a zombie has not got its time yet.
+/// Adds the known processes that are now zombies, because their CPU time is not credited to their parents yet.
 void add_zombies(const cpu_counter& counter, process_group& living) {
   auto missing = counter.processes();
   for (const auto& one : living) missing.erase(one.id());

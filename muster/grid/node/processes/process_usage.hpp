@@ -10,8 +10,8 @@
 
 namespace muster::os {
 
-/// Adds up the CPU time of one server's processes, so that it never falls. The kernel passes the time of an exited
-/// process only to a parent that waits for it, so that of an orphan would be lost.
+/// Adds up the CPU time of one server's processes in a monotonic counter. A plain sum would lose the time of exited
+/// orphans, because the kernel credits a process's time only to the parent that reaps it.
 class cpu_counter {
  public:
   /// An earlier process of the node has counted `known_ticks`.
@@ -20,7 +20,7 @@ class cpu_counter {
   /// `processes` are all that the server has now, including its zombies.
   void update(const std::vector<listed_process>& processes);
   [[nodiscard]] std::uint64_t ticks() const noexcept { return ticks_; }
-  /// As of the last `update`.
+  /// The server's processes at the last `update`.
   [[nodiscard]] const std::map<process_id, listed_process>& processes() const noexcept { return processes_; }
 
  private:
@@ -37,13 +37,14 @@ class usage_meter {
   [[nodiscard]] node_protocol::usage_report measure(node_protocol::usage_report wanted);
 
  private:
-  /// The server's counter if that has seen its main process, or else a new one.
+  /// Returns the server's counter if it already covers the process `main`, or else a new counter.
   [[nodiscard]] cpu_counter counter_for(const std::string& server, process_id main) const;
   void store(std::map<process_id, std::uint64_t> ticks);
 
   const node_directory& files_;
   std::map<std::string, cpu_counter> counters_;
-  /// The content of a file for the node's next process, by main processes. It omits totals that those have themselves.
+  /// Each server's total, by its main process, as stored for the next node process. A total is omitted if the main
+  /// process's own CPU time covers it.
   std::map<process_id, std::uint64_t> stored_ticks_;
 };
 

@@ -13,8 +13,9 @@ struct regular_file {
   std::uint64_t size{0};
 };
 
-/// Opens a file for reading whose path another user has chosen; see `file_user_guard`. Fails with `unavailable` unless
-/// it is a regular file to which this thread's user has a path. So /proc/self gives away none of the node's open files.
+/// Opens a file for reading at a path that another user has chosen; see `file_user_guard`. Fails with `unavailable`
+/// unless it is a regular file whose real path this thread's user can reach. This keeps /proc/self from exposing the
+/// node's open files.
 [[nodiscard]] result<regular_file> open_regular_file(const std::filesystem::path& path);
 
 }  // namespace muster::os

@@ -31,7 +31,7 @@ bool read_script_output(int pipe, std::string& output, std::size_t bytes_max) {
   return size != 0;
 }
 
-/// Programs such as timeout(1) begin a process group of their own.
+/// Killing the process group is not enough, because programs such as timeout(1) start their own group.
 void kill_descendants(pid_t ancestor) {
   std::set<pid_t> family{ancestor};
   for (const auto& listed : list_processes()) {  // a parent comes before its children

@@ -14,7 +14,7 @@
 
 namespace muster::os {
 
-/// What a `server_host` shares with others who start processes.
+/// The parts of a `server_host` that other code needs to start processes.
 struct process_tools {
   const server_launcher& launcher;
   child_reaper& reaper;
@@ -31,11 +31,11 @@ struct script_request {
 struct script_result {
   std::optional<int> exit_code{};  ///< nothing after a signal or a timeout
   std::string cause{};             ///< "exit code 3", "no result within 30s"
-  std::string output{};            ///< the end of both streams
+  std::string output{};            ///< the tail of standard output and standard error, combined
 };
 
-/// Runs short commands, each watched by a thread of its own. At its timeout a command is killed with its descendants.
-/// What stays in its process group is killed when it ends. Any thread may call it.
+/// Runs short commands, each watched by its own thread. A command that times out is killed with its descendants. When a
+/// command exits, the rest of its process group is killed. Any thread may call the runner.
 class script_runner {
  public:
   explicit script_runner(process_tools tools) : tools_{tools} {}

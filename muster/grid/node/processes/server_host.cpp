@@ -57,7 +57,7 @@ std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
   return missing ? 0 : size;
 }
 
-/// Another program on a fixed port would pass the server's check, and get its callers.
+/// Fails if the server's fixed port is in use. The other program would pass the server's check, and get its callers.
 result<void> check_fixed_port(const descriptor::server_plan& plan) {
   const auto value_of = descriptor::properties_of(plan);
   const auto port = config::parse_integer(value_of("Muster.Service.Port"));
@@ -114,7 +114,7 @@ class server_host::parts {
   }
 
   void perform(grid_node::host_action action) {
-    // A check that hangs in a file must not hold up the server's signals.
+    // A preflight check has its own queue, so that a hanging file system does not delay the server's signals.
     const bool is_check = std::holds_alternative<grid_node::check_spawn>(action.content);
     const std::string queue = is_check ? "/check/" + action.server : action.server;
     std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
@@ -230,7 +230,7 @@ class server_host::parts {
     auto installed = files_.install(*action.plan, user.value_or(std::nullopt));
     const auto traits = descriptor::read_program_traits(descriptor::properties_of(*action.plan));
     if (!installed || traits.uses_ice || !traits.wakes_by_name) return installed;
-    // Otherwise a wrong path or user would show only to the first caller.
+    // Check an on-demand program now. Otherwise a wrong path or user would go unnoticed until the first caller.
     return user ? launcher_.check_paths(*action.plan, *user) : fail(user.error());
   }
 
@@ -285,7 +285,8 @@ class server_host::parts {
     if (!written && (action.needs_room || written.error().code != errc::storage_full)) return written;
     const auto user = account_for(action.plan->user, allows_root_);
     if (!user) return fail(user.error());
-    // Only the installation makes the server's own folder, and gives it to its user.
+    // A working directory inside the server's own directory cannot be checked yet: the installation creates that
+    // directory, and sets its owner.
     if (action.needs_room && action.plan->working_directory.starts_with(node_.servers.path_of(server))) return {};
     return launcher_.check_paths(*action.plan, *user);
   }
@@ -335,9 +336,9 @@ class server_host::parts {
     return fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
   }
 
-  /// Watches and records the process that the family has turned to.
+  /// Call it when `family.watched()` has changed. Watches and records the new process.
   void follow(const std::string& server, const process_family& family) {
-    // The old process's place in the kernel's list of watched files has just become free.
+    // This cannot hit the kernel's limit of epoll watches, because the old process's watch has just been freed.
     MUSTER_INVARIANT(processes_.watch(server).has_value(), "a family can always watch one process");
     records_.write(server, family.watched().pid(), family.server().deactivation_timeout_s);
   }

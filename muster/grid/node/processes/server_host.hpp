@@ -59,19 +59,19 @@ class server_host {
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
-  /// For what the node has stored about itself.
+  /// The node's data directory, which holds its state files.
   [[nodiscard]] const node_directory& files() const;
 
   [[nodiscard]] grid_node::start_facts last_start_of(const std::string& server) const;
 
-  /// They stay usable until the host is destroyed.
+  /// The tools stay valid until the host is destroyed.
   [[nodiscard]] process_tools tools();
 
   /// Queues the action and returns immediately.
   void perform(grid_node::host_action action);
-  /// Likewise; it has no answer.
+  /// Queues the write and returns immediately. No callback reports the result.
   void store(grid_node::adoption_record record);
-  /// Calls `work` when all that is queued for the server is done. It must not block.
+  /// Calls `work` when all queued jobs of the server are done. `work` must not block.
   void after_queued(const std::string& server, std::function<void()> work);
 
   /// Calls `done` with the result of `usage_meter::measure`.

@@ -204,7 +204,7 @@ environment server_launcher::environment_of_program(const std::optional<account>
   if (user && user->user != ::geteuid()) out = out.without_user();
   if (const auto described = user ? user : own_account()) out = out.with_user(*described);
   if (!working_directory.starts_with('/')) return out;
-  // A shell then shows the folder as it was named, and not where its links lead.
+  // With PWD set, a shell shows the directory as it was configured, without resolving symbolic links.
   return out.with_changes(std::vector<std::string>{"PWD=" + working_directory, "OLDPWD"}, environment::values::literal);
 }
 

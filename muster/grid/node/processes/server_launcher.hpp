@@ -41,13 +41,13 @@ class server_launcher {
   [[nodiscard]] result<spawned_process> launch_command(const std::vector<std::string>& command,
                                                        const std::optional<account>& user,
                                                        file_descriptor output) const;
-  /// Fails if the user finds no such program, working directory or file of variables. It starts nothing.
+  /// Fails if the user cannot access the program, the working directory or the environment file. Starts nothing.
   [[nodiscard]] result<void> check_paths(const descriptor::server_plan& plan, const std::optional<account>& user) const;
   /// Returns when the files have what the programs have written so far.
   void flush_output() const { copier_.flush(); }
 
  private:
-  /// What a program without Ice gets before its own variables.
+  /// The base environment of a non-Ice program, to which its own variables are added.
   [[nodiscard]] environment environment_of_program(const std::optional<account>& user,
                                                    const std::string& working_directory) const;
 

@@ -77,7 +77,7 @@ class child_setup {
     give_up(spawn_step::execute);
   }
 
-  /// A new session would do both, but its leader may not call `setpgid`, which some programs do at their start.
+  /// Prefers `setpgid` to `setsid`, because a session leader may not call `setpgid`, which some programs do at startup.
   static void leave_terminal_and_group() {
     const long terminal = ::syscall(SYS_openat, AT_FDCWD, "/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
     const bool has_no_terminal = terminal < 0 ? errno == ENXIO : ::syscall(SYS_ioctl, terminal, TIOCNOTTY) == 0;

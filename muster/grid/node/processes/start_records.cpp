@@ -12,7 +12,7 @@
 namespace muster::os {
 namespace {
 
-/// These lie below the ports of outgoing connections, and below the node ports of Kubernetes.
+/// The range is below the ephemeral ports, and below the node ports of Kubernetes.
 constexpr std::size_t first_chosen_port = 20'000;
 constexpr std::size_t chosen_ports = 10'000;
 
@@ -20,8 +20,8 @@ template <typename Address>
 bool can_bind(int family, const Address& address) {
   const file_descriptor socket{::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   if (!socket) return errno == EAFNOSUPPORT;
-  // The connections of an ended process block its port for a minute, unless both sockets have this option. So the test
-  // fails exactly for those programs that could not bind the port again.
+  // Connections in TIME_WAIT block a port for a minute, unless both the old and the new socket have SO_REUSEADDR. So
+  // with this option, the test fails only if the program itself could not bind the port again.
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   return ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 || errno != EADDRINUSE;
@@ -107,7 +107,7 @@ void start_records::store(const std::string& server, const grid_node::start_fact
   for (const auto& [name, number] : facts.more_ports) text += fmt::format(" {} {}", name, number);
   text += '\n';
   const auto record = record_dir_.open_file(server, O_WRONLY | O_CREAT);
-  // The line break ends the record, so the rest of a longer one may stay. That way a full disk loses nothing.
+  // The file is not truncated, so a full disk cannot lose the record. Old bytes after the line break are ignored.
   if (record) std::ignore = ::write(record.get(), text.data(), text.size());
   const std::lock_guard lock{mutex_};
   by_server_[server] = facts;

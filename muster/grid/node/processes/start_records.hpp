@@ -24,15 +24,16 @@ class start_records {
   /// Reads all records. Call it first.
   [[nodiscard]] result<void> load();
   [[nodiscard]] grid_node::start_facts last_of(const std::string& server) const;
-  /// Each port is the server's last one if that is free, and otherwise a free one that no server has had last. Fails
-  /// with `unavailable`.
+  /// Reuses each of the server's last ports if it is free. Otherwise chooses a free port that is not recorded for any
+  /// server. Fails with `unavailable`.
   [[nodiscard]] result<grid_node::start_facts> choose_ports(const std::string& server,
                                                             const descriptor::program_traits& wanted);
-  /// Default values delete the record.
+  /// Stores the server's record, or deletes it if `facts` has only default values.
   void store(const std::string& server, const grid_node::start_facts& facts);
 
  private:
-  /// `own` is in `by_server_`. Call it under the lock.
+  /// Replaces the port `own` unless it is set and free. `own` refers into `by_server_`, so the caller must hold the
+  /// lock.
   [[nodiscard]] result<void> renew(const std::string& server, std::uint16_t& own);
 
   const directory& record_dir_;

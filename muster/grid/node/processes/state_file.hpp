@@ -15,10 +15,11 @@ struct state_file {
   /// For content that belongs to a grid: the id of the machine's database, or none while that is unknown.
   std::function<uuid()> database{[] { return uuid{}; }};
 
-  /// Fails with `not_found` also for the file of another grid, with `io_error` if the system fails the read, and like
-  /// `envelope::open`.
+  /// Fails with `not_found` if the file is missing or belongs to another grid, with `io_error` if the read fails, or
+  /// with an error of `envelope::open`.
   [[nodiscard]] result<envelope::opened> read() const;
-  /// Like `read`, but it logs a failure, and fails only with `io_error`. Otherwise the content is empty.
+  /// Like `read`, but logs failures other than `not_found`. Only `io_error` is returned; other failures give empty
+  /// content.
   [[nodiscard]] result<envelope::opened> load(event_log& log) const;
   /// Atomic and durable, like `save_file`.
   [[nodiscard]] result<void> save(byte_view content) const;

@@ -13,7 +13,7 @@ namespace muster::node_protocol {
 
 enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
 
-/// A process has ended unasked, or could not start.
+/// A process has exited unexpectedly, or could not start.
 struct server_failure {
   std::int64_t time_ms{0};  ///< 0: there has been none
   std::string cause{};
@@ -23,8 +23,8 @@ struct server_failure {
 };
 
 struct server_condition {
-  std::int64_t started_at_ms{0};  ///< of the last process
-  std::uint32_t starts{0};        ///< as far as this process of the node knows
+  std::int64_t started_at_ms{0};  ///< when the last process started
+  std::uint32_t starts{0};        ///< the number of starts that this node process knows of
   server_fault fault{server_fault::none};
   server_failure last_failure{};
   std::string install_failure{};
@@ -35,13 +35,13 @@ struct server_condition {
   friend bool operator==(const server_condition&, const server_condition&) = default;
 };
 
-/// A disk counts as hanging when a job has waited for it so long.
+/// How long a job may wait for a disk before the disk counts as hanging.
 inline constexpr duration disk_patience = std::chrono::seconds{10};
-/// A warning about a disk begins with these words if the disk hangs or refuses writes, and is not just filling.
+/// The prefix of a disk warning if the disk hangs or rejects writes, as opposed to running low on space.
 inline constexpr std::string_view disk_failure_lead = "a disk fails: ";
-/// A warning about a certificate begins with these words unless it is about dates.
+/// The prefix of a certificate warning that is not about the validity period.
 inline constexpr std::string_view unusable_certificate_lead = "the certificate is unusable: ";
-/// It begins with these words if a certificate of the chain has expired, or is not valid yet.
+/// The prefix of a certificate warning if a certificate of the chain has expired, or is not valid yet.
 inline constexpr std::string_view lapsed_certificate_lead = "new connections fail: ";
 
 /// Describes a node or a replica. A warning is one sentence, or empty.
@@ -84,9 +84,9 @@ struct check_warning {
   friend bool operator==(const check_warning&, const check_warning&) = default;
 };
 
-/// The ends of a server's processes that no command or plan has asked for.
+/// Counts the exits of a server's processes that no command or plan has requested.
 struct unplanned_ends {
-  std::uint32_t count{0};  ///< as far as this process of the node knows
+  std::uint32_t count{0};  ///< the number of exits that this node process knows of
   std::int64_t last_time_ms{0};
   std::string last_cause{};  ///< "exit code 3", "signal SIGKILL"
 
@@ -95,7 +95,7 @@ struct unplanned_ends {
   friend bool operator==(const unplanned_ends&, const unplanned_ends&) = default;
 };
 
-/// What all processes of a server's present start use together.
+/// The total memory and CPU time of all processes of a server's current run.
 struct server_usage {
   std::int32_t pid{0};            ///< the server's process when this was measured
   std::uint64_t memory_bytes{0};  ///< resident

@@ -10,7 +10,7 @@
 namespace muster::envelope {
 namespace {
 
-/// No bare file begins with its first byte, and no text has its second.
+/// No bare file begins with 0xfe, and no text contains a zero byte.
 constexpr std::array<std::uint8_t, 8> magic{0xfe, 0, 'm', 'u', 's', 't', 'e', 'r'};
 constexpr std::size_t checksum_bytes = sizeof(std::uint64_t);
 
@@ -41,7 +41,7 @@ bytes seal(const uuid& database, byte_view content) {
 result<opened> open(byte_view file, bare_form form) {
   if (is_bare(file, form)) return opened{.content = {file.begin(), file.end()}, .is_bare = true};
   if (file.size() < magic.size() + checksum_bytes) return fail(errc::corrupt, "it is damaged: it is too short");
-  // The checksum comes first, so that a damaged number does not pass for a later format.
+  // Verify the checksum first, so that a corrupt format number is not mistaken for a later format.
   const auto covered = file.first(file.size() - checksum_bytes);
   if (byte_reader{file.last(checksum_bytes)}.u64() != XXH3_64bits(covered.data(), covered.size())) {
     return fail(errc::corrupt, "it is damaged: it has a wrong checksum");

@@ -10,11 +10,11 @@
 /// docs/reference/formats.md.
 namespace muster::envelope {
 
-/// Raise it when the content of any file changes so that the previous release cannot read it. The trial before a
-/// reload judges all files by this number.
+/// Raise this number when any file changes so that the previous release cannot read it. The trial run before a reload
+/// uses it to decide whether the new program can read the files.
 inline constexpr std::uint8_t format = 2;
 
-/// What a file looked like up to release 0.4.0, which wrote only the content.
+/// The format of a *bare* file, which has no envelope. Releases up to 0.4.0 wrote such files.
 enum class bare_form : std::uint8_t {
   binary,  ///< it begins with the byte 1
   text,
@@ -27,7 +27,8 @@ struct opened {
 };
 
 [[nodiscard]] bytes seal(const uuid& database, byte_view content);
-/// Fails with `corrupt`, or with `incompatible` for a sound file of a later format. The message is a clause.
+/// Fails with `corrupt`, or with `incompatible` for an intact file of a later format. The caller must prefix the error
+/// message with the file's name.
 [[nodiscard]] result<opened> open(byte_view file, bare_form form = bare_form::binary);
 
 }  // namespace muster::envelope

@@ -10,7 +10,7 @@ namespace muster::node_protocol {
 
 [[nodiscard]] std::vector<term_start> terms_of(const replication::history& history);
 
-/// It has no database if the terms are missing, as those of a release before 0.4.0 are, or if they are out of order.
+/// Returns an empty history if the terms are out of order or missing. Releases before 0.4.0 send no terms.
 [[nodiscard]] replication::history to_history(const uuid& database, const known_history& known);
 
 }  // namespace muster::node_protocol

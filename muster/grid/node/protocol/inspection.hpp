@@ -39,9 +39,9 @@ struct facet_reply {
 
 enum class file_kind : std::uint8_t { standard_output, standard_error, log };
 
-/// Besides the logs of its descriptor, a server has these two. A node before 0.5.0 refuses them like any unknown log.
-/// The first is the `output_journal` of a program without Ice. The second has the last lines of the server's last
-/// process, and one read returns them.
+/// Two built-in logs that a server has besides those in its descriptor. `journal_log` is the `output_journal` of a
+/// non-Ice program. `last_lines_log` returns the last lines of the server's last process in one read. A node before
+/// 0.5.0 rejects both as unknown.
 inline constexpr std::string_view journal_log = "output";
 inline constexpr std::string_view last_lines_log = "last-lines";
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <string_view>
 
-/// A program's journal has lines such as `2026-01-31T14:30:00.000Z stderr no database`. If the other stream writes
-/// before a line has ended, `journal_break` stands in place of the line feed. The rest of that line then has a lead of
-/// its own, which ends with `+`. So the journal has as many line feeds as the program has written.
+/// A program's journal has lines such as `2026-01-31T14:30:00.000Z stderr no database`. The time and the stream are the
+/// line's *lead*. If the other stream interrupts a line, `journal_break` replaces the line feed, and the rest of the
+/// line gets its own lead, which ends with `+`. So the journal has as many line feeds as the program has written.
 namespace muster::node_protocol {
 
 inline constexpr char journal_break = '\x1e';

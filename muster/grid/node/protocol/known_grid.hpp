@@ -19,7 +19,7 @@ struct server_history {
   friend bool operator==(const server_history&, const server_history&) = default;
 };
 
-/// What a node remembers of a server even without its plan.
+/// The facts that a node remembers about a server, even if it does not store the plan.
 struct server_record {
   std::uint64_t fingerprint{0};  ///< of the plan
   server_names names{};
@@ -27,7 +27,8 @@ struct server_record {
   friend bool operator==(const server_record&, const server_record&) = default;
 };
 
-/// What release 0.6.0 has added to `known_grid`. It is left out if it is empty, or if there is no `server_history`.
+/// The fields that release 0.6.0 added to `known_grid`. They are not stored if they are empty, or if there is no
+/// `server_history`.
 struct grid_details {
   std::map<std::string, server_record> servers{};
   std::uint64_t listing_term{0};              ///< of the master that has sent the last `member_list`
@@ -42,7 +43,7 @@ struct known_grid {
   uuid database{};
   std::vector<std::string> configured{};  ///< "HOST:PORT" for each endpoint of the node's `Ice.Default.Locator`
   std::vector<member> replicas{};
-  known_history history{};                  ///< the furthest that the node's sources have shown
+  known_history history{};                  ///< the latest history that the node's sources have sent
   std::optional<server_history> servers{};  ///< nothing until the first assignment; release 0.4.0 stores none
   grid_details details{};
 

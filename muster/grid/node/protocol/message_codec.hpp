@@ -31,7 +31,7 @@ namespace muster::node_protocol {
 [[nodiscard]] bytes encode_stored_plans(const stored_plans& plans);
 [[nodiscard]] result<stored_plans> decode_stored_plans(byte_view input);
 
-/// Nodes store it, so it must be the same in all releases.
+/// A hash of the plan. Nodes store it, so it must be the same in all releases.
 [[nodiscard]] std::uint64_t fingerprint_of(const descriptor::server_plan& plan);
 
 }  // namespace muster::node_protocol

@@ -35,7 +35,7 @@ inline constexpr std::uint32_t version_with_conditions = 4;
 inline constexpr std::uint32_t version_with_agents = 5;
 /// From this version on, a master sends its `member_list`, a node its `complaint`, and a status has `terms`.
 inline constexpr std::uint32_t version_with_members = 6;
-/// From this version on, an agent's reports have versions, and a replica testifies about machines.
+/// From this version on, an agent's reports have versions, and a replica tells agents what it knows of other machines.
 inline constexpr std::uint32_t version_with_witnesses = 6;
 /// From this version on, reports carry warnings about checks.
 inline constexpr std::uint32_t version_with_warnings = 6;
@@ -53,8 +53,8 @@ inline constexpr std::uint32_t version_with_start_checks = 8;
 inline constexpr std::uint32_t version_with_named_ports = 8;
 inline constexpr std::uint32_t version_with_reload_refusal = 9;
 
-/// A node finds a replica of its grid within this time after that has begun to serve. So a starting replica awaits its
-/// nodes for as long, before it answers for them or is promoted.
+/// The time within which a node finds a replica that has begun to serve. A starting replica waits this long for its
+/// nodes before it treats them as down, or is promoted.
 inline constexpr duration arrival_time = std::chrono::seconds{5};
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
@@ -76,13 +76,13 @@ struct term_start {
   std::uint64_t number{0};
   uuid id{};
   std::uint64_t first_serial{0};
-  bool is_begun_by_copy{false};  ///< by a restored or copied database, without an operator's word
+  bool is_begun_by_copy{false};  ///< the term began on a restored or copied database, without force
   bool is_replicated{false};     ///< two replicas hold one of its changes
 
   friend bool operator==(const term_start&, const term_start&) = default;
 };
 
-/// What a node has seen of its grid's history.
+/// The part of its grid's history that a node has seen.
 struct known_history {
   std::vector<term_start> terms{};
   std::uint64_t serial{0};
@@ -164,13 +164,13 @@ struct hello {
 /// replica treats the node as active.
 struct report {
   std::vector<server_status> servers{};
-  /// Only with `version_with_conditions`. If it is set, the message ends with it and each server's `condition`.
+  /// Only with `version_with_conditions`. If set, it is encoded after `servers`, followed by each server's `condition`.
   std::optional<node_condition> node{};
-  /// Only with `version_with_agents`. If it is set, it follows the conditions, and each server's `port` follows it.
+  /// Only with `version_with_agents`. If set, it is encoded next, followed by each server's `port`.
   std::optional<bool> runs_programs{};
-  /// Only with `version_with_warnings`. If it is true, it follows the ports, and each server's `warning` follows it.
+  /// Only with `version_with_warnings`. If true, it is encoded next, followed by each server's `warning`.
   bool has_warnings{false};
-  /// Only with `version_with_usage`. If it is true, it follows the warnings, and each server's `ends` follow it.
+  /// Only with `version_with_usage`. If true, it is encoded next, followed by each server's `ends`.
   bool has_ends{false};
 };
 
@@ -213,8 +213,8 @@ struct agent_data {
   bytes content{};
 };
 
-/// The node's configuration leads to a replica of another grid. The node tells that replica and those of its own grid,
-/// and repeats it while it is true. Needs `version_with_members`.
+/// Reports a problem: the node has reached a replica of another grid, or a stale master or copy. The node tells that
+/// replica and those of its own grid, and repeats the message while the problem lasts. Needs `version_with_members`.
 struct complaint {
   std::string text{};  ///< for the operator, with the remedy; empty if the cause has gone
 };
@@ -229,31 +229,32 @@ struct server_names {
   friend bool operator==(const server_names&, const server_names&) = default;
 };
 
-/// What the node knows, and the replica lacks. Each replaces the last one of the session. Needs
-/// `version_with_missing_changes`.
+/// Tells a replica which changes the node has seen and the replica lacks. Each message replaces the previous one of the
+/// session. Needs `version_with_missing_changes`.
 struct missing_changes {
   static constexpr std::size_t names_max = 20;
 
   known_history history{};  ///< empty if the replica lacks neither a change nor the last term
   /// The node's servers that the missing part of `history` has changed; at most `names_max`.
   std::vector<std::string> changed_servers{};
-  /// The servers that the node keeps as a former master has deployed them, although the grid has gone on without that.
-  /// Each has the name of its application.
+  /// The servers that the node keeps as a former master deployed them, although the current master lacks that change.
+  /// Maps each server's id to its application.
   std::map<std::string, std::string> kept_servers{};
-  /// Of the kept servers, and for an outdated replica of another term also of all changed ones. By their ids. Only with
-  /// `version_with_kept_names`; left out if it is empty.
+  /// The names of each kept server, by server id. A stale replica of another term also gets those of all changed
+  /// servers. Only with `version_with_kept_names`; not encoded if empty.
   std::map<std::string, server_names> kept_names{};
 
   friend bool operator==(const missing_changes&, const missing_changes&) = default;
 };
 
-/// All that the sender has revoked. Where the grid has roles, a replica sends it after `welcome`, and when it changes.
-/// The node answers with its own list, once it has stored that. Needs `version_with_revocations`.
+/// All revocations that the sender knows. If the grid's certificates have roles, a replica sends the list after
+/// `welcome` and after each change. The node stores the merged list, and then answers with it. Needs
+/// `version_with_revocations`.
 struct revocation_list {
   trust::revocations entries{};
 };
 
-/// Of all running servers, by their ids. Each replaces the last one. Needs `version_with_usage`.
+/// The resource usage of all running servers, by id. Each report replaces the previous one. Needs `version_with_usage`.
 struct usage_report {
   std::map<std::string, server_usage> servers{};
 };
@@ -392,8 +393,8 @@ struct drain_node {
   duration delay{};
 };
 
-/// A *withdrawn* server is the last resort of its groups. Answered `delay` later, or at once if the server does not
-/// run. The withdrawal ends with a successful `prove_server`, or else by itself. Needs `version_with_conditions`.
+/// *Withdraws* a server: its groups use it only as a last resort. Answered after `delay`, or at once if the server is
+/// not running. The withdrawal ends with a successful `prove_server`, or else expires. Needs `version_with_conditions`.
 struct withdraw_server {
   std::string server{};
   duration delay{};
@@ -421,8 +422,8 @@ struct request {
   command content{};
 };
 
-/// The master and the replicas that it remembers. It sends this after `welcome`, and when the list changes. Needs
-/// `version_with_members`.
+/// Lists the master and all replicas that it remembers. The master sends this after `welcome`, and when the list
+/// changes. Needs `version_with_members`.
 struct member_list {
   std::vector<member> replicas{};
 };
@@ -430,7 +431,7 @@ struct member_list {
 /// Says more about the servers of the next assignment. Needs `version_with_members`.
 struct server_notice {
   std::vector<catalog::encoded_proxy> objects{};  ///< their well-known objects, and those of their groups
-  std::vector<std::string> disabled{};            ///< IceGrid has had them disabled, so the node disables them too
+  std::vector<std::string> disabled{};            ///< servers that were disabled in IceGrid; the node disables them too
 };
 
 using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,

@@ -8,14 +8,13 @@
 
 namespace muster::node_protocol {
 
-/// What a node leaves on disk for its successor, which adopts the server's process. The order of the members defines
-/// the format.
+/// The record with which the next node process adopts a running server. The order of the members defines the format.
 struct running_server {
   std::uint32_t format{1};
   descriptor::server_plan started_plan{};
   descriptor::server_plan running_plan{};                    ///< the one whose properties were last sent
   std::vector<descriptor::communicator_plan> undelivered{};  ///< unconfirmed properties; `service` names the facet
-  std::uint64_t assigned_properties{0};                      ///< their hash, before the node has added its own
+  std::uint64_t assigned_properties{0};                      ///< `hash_of_properties` before the node added its own
   catalog::encoded_proxy process{};
   std::vector<active_adapter> adapters{};
   std::int64_t started_at_ms{0};

@@ -7,19 +7,19 @@
 
 namespace muster::node_protocol {
 
-/// A replica pings once a second. If it is cut off, it calls all agents silent after three seconds. A node must have
-/// called it silent by then.
+/// How long a replica may send nothing before a node counts it as silent. A replica pings once a second. A partitioned
+/// replica marks all agents as silent after three seconds, and the node must have stopped trusting it by then.
 inline constexpr duration replica_silence_max = std::chrono::milliseconds{2800};
 
-/// What an agent, or a replica's part for agents, learns about the session in which its `agent_data` travels.
+/// An event of the session that carries `agent_data`. It goes to the agent, or to the replica's code for agents.
 struct session_event {
   enum class kind : std::uint8_t {
     opened,      ///< only at the node
     data,        ///< `content` has arrived
     silent,      ///< the other side has missed its pings
-    responsive,  ///< a silent one is heard again
+    responsive,  ///< the other side responds again after a silence
     outdated,    ///< only at the node: the replica lacks changes that the node has seen
-    believed,    ///< only at the node: an outdated replica lacks none any more
+    believed,    ///< only at the node: a stale replica has caught up
     closed,
   };
 
