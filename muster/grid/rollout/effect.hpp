@@ -27,6 +27,11 @@ enum class action : std::uint8_t {
   read_output,  ///< fails with `message` and the server's last lines
 };
 
+[[nodiscard]] constexpr bool stores_change(action what) noexcept {
+  return what == action::store_progress || what == action::review_progress || what == action::store_record ||
+         what == action::commit_target || what == action::drop_target;
+}
+
 /// The next action for the driver, which reports the outcome with `ticket`.
 struct effect {
   action what{};

@@ -85,7 +85,7 @@ void machine::await(phase next) {
 void machine::request(phase next, effect wanted) {
   await(next);
   wanted.ticket = ticket_;
-  if (wanted.what <= action::drop_target) {
+  if (stores_change(wanted.what)) {
     if (record_.is_restart()) wanted.what = action::store_record;
     wanted.progress = std::make_shared<const record>(record_);
     stored_step_count_ = record_.steps.size();
@@ -198,8 +198,8 @@ void machine::note_wait_reason(const std::optional<obstacle>& found) {
 void machine::check_invariants() const {
   MUSTER_INVARIANT(record_.switched <= record_.steps.size(), "only servers with a step are switched");
   MUSTER_INVARIANT(direction_ == stored_direction(record_), "the next master must go in the same direction");
-  if (phase_ >= phase::checking && phase_ <= phase::observing) {
-    const bool counts_as_switched = (step_.way == direction::forward) == (phase_ >= phase::switching);
+  if (is_step_running()) {
+    const bool counts_as_switched = (step_.way == direction::forward) == has_step_switched();
     MUSTER_INVARIANT(record_.switched == step_.index + (counts_as_switched ? 1 : 0), "one step is open at a time");
     MUSTER_INVARIANT(record_.steps.at(step_.index).server == step_.server, "an open step keeps its server");
     MUSTER_INVARIANT(step_.way == direction::forward || (direction_ == direction::back && !record_.is_restart()),
@@ -212,8 +212,27 @@ void machine::check_invariants() const {
                    "an update is undone only if all of its servers are back");
 }
 
+bool machine::is_step_running() const noexcept {
+  return phase_ == phase::checking || phase_ == phase::withdrawing || has_step_switched();
+}
+
+bool machine::has_step_switched() const noexcept {
+  return phase_ == phase::switching || phase_ == phase::restarting || phase_ == phase::proving ||
+         phase_ == phase::observing;
+}
+
+bool machine::is_server_out_of_service() const noexcept {
+  return phase_ == phase::withdrawing || phase_ == phase::switching || phase_ == phase::restarting ||
+         phase_ == phase::proving;
+}
+
+bool machine::is_ending() const noexcept {
+  return phase_ == phase::committing || phase_ == phase::dropping || phase_ == phase::ending_restart ||
+         phase_ == phase::interrupting || phase_ == phase::ended;
+}
+
 bool machine::is_replacing_in(const std::string& application) const {
-  return phase_ >= phase::withdrawing && phase_ <= phase::proving && step_.application == application;
+  return is_server_out_of_service() && step_.application == application;
 }
 
 disruption machine::pending_disruption() const {

@@ -12,9 +12,40 @@
 namespace muster::rollout {
 
 /// The state machine of one rollout of any kind. It does no I/O, and waits for one thing at a time: the outcome of its
-/// last effect, or a condition of the grid. Each server passes these phases:
+/// last effect, or a condition of the grid. A *step* replaces one server. In the diagram, `advance` is the function
+/// that chooses the next phase, and a phase in parentheses may be skipped.
 ///
-///     awaiting_turn -> checking -> withdrawing -> switching -> (restarting) -> proving -> observing
+///     Start
+///       begin  -> between_steps -> advance
+///       resume -> pinging -> awaiting_nodes -> awaiting_safety -> reviewing, and then
+///         no step is open:             advance
+///         an update's step is open:    (proving), and on as in a step
+///         a restart's step is open:    awaiting_turn_to_repeat -> (restarting) -> proving, and on as in a step
+///
+///     A step, which returns to `advance` early if it fails, is skipped or blocked, or the rollout turns back
+///       advance -> awaiting_turn -> checking -> (withdrawing) -> switching
+///               -> (restarting) -> (proving) -> (observing) -> advance
+///
+///     Detours
+///       checking   -> awaiting_disk_report -> advance     the check failed, perhaps because of the node's disk
+///       restarting -> reading_output -> advance           the restart failed
+///       restarting -> resume                              the node is being reloaded
+///       advance    -> reading_output -> advance           a server failed after its step
+///       advance    -> between_steps -> advance            stores progress, or reinstates withdrawn servers
+///       advance    -> awaiting_spare -> advance           going on would stop a service's last instance
+///       advance    -> resume                              a needed node went down after its server's step
+///
+///     Ends
+///       advance   -> withdrawing_removed -> committing -> ended     an update is complete
+///                    withdrawing_removed -> advance                 the removed servers may no longer stop
+///       advance   -> storing_failures -> dropping -> ended          an update is rolled back
+///       advance   -> ending_restart -> ended                        a restart is complete, or has failed
+///       interrupt -> (interrupting) -> ended                        an update needs an operator
+///       interrupt -> ending_restart -> ended                        a restart cannot continue
+///       abandon   -> ended                                          from any phase; stores nothing
+///
+/// The machine calls `interrupt` when `awaiting_safety` or `awaiting_spare` gives up, when a rollback cannot continue,
+/// or when a change is rejected because of its content.
 ///
 /// `switching` stores the step before the server stops. So a replaced master stops no server, and its successor needs
 /// only the record: it waits for the nodes, and repeats the open step. At the first failure a restart ends, and an
@@ -51,7 +82,7 @@ class machine {
   [[nodiscard]] const record& progress() const noexcept { return record_; }
   [[nodiscard]] direction current_direction() const noexcept { return direction_; }
   /// Whether the rollout is storing its last change or has ended, so that it can no longer be undone.
-  [[nodiscard]] bool is_ending() const noexcept { return phase_ >= phase::committing; }
+  [[nodiscard]] bool is_ending() const noexcept;
   /// Whether a server of the application is withdrawn or down because of this rollout.
   [[nodiscard]] bool is_replacing_in(const std::string& application) const;
   /// The servers on which other operations must not rely.
@@ -101,6 +132,13 @@ class machine {
   void conclude_phase(const result<void>& outcome);
   void note_wait_reason(const std::optional<obstacle>& found);
   void check_invariants() const;
+
+  /// Whether the step's server is being checked, replaced or observed.
+  [[nodiscard]] bool is_step_running() const noexcept;
+  /// Whether a step is running, and `record_.switched` already reflects it.
+  [[nodiscard]] bool has_step_switched() const noexcept;
+  /// Whether the step's server is withdrawn, or is being replaced and has not passed yet.
+  [[nodiscard]] bool is_server_out_of_service() const noexcept;
 
   void decide_to_resume();
   void repeat_open_step();
