@@ -68,7 +68,7 @@ class StoredPlansTest(test_agent.AgentTest):
         self.deploy()
         self.plans.write_bytes(self.plans.read_bytes().replace(b"/pid", b"/qid"))
         self.restart_without_server()
-        self.agent.wait_for(lambda: "muster/plans cannot be read: it is damaged" in self.agent.log() or
+        self.agent.wait_for(lambda: "muster/plans cannot be read: it is corrupt" in self.agent.log() or
                             (self.scratch / "qid").exists(), "has read its plans")
         self.assertFalse((self.scratch / "qid").exists())
         self.server.start()

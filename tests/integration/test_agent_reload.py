@@ -246,7 +246,7 @@ class StoredKnowledgeTest(test_agent.AgentTest):
                 file.write_bytes(bytes(40 * (number % 2)))
             agent.start()
             for file in damaged:
-                self.assertIn(f"{file}': it is damaged", agent.log())
+                self.assertIn(f"{file}': it is corrupt", agent.log())
 
     def test_a_deployed_copy_is_shown_as_it_is_without_a_server(self):
         self.server.consul.put("service/deregister/w")

@@ -258,7 +258,7 @@ class MachineTest(TheftTest):
         self.assertIs(self.founder.api().get("/nodes/n")["runs_programs"], False)
         file = self.folder / "app.xml"
         file.write_text(APPLICATION.format(name="s3cret", node="n", pid=1))
-        self.assertIn("lets it run no programs", self.founder.muster("app", "add", file, status=1))
+        self.assertIn("does not allow it to run programs", self.founder.muster("app", "add", file, status=1))
         self.assertFalse(Path(self.agent.data, "node/servers/s3cret-1").exists())
         self.agent.consul.register("db", Name="db")
         self.founder.wait_health({"n/db": "passing"}, "db")

@@ -81,7 +81,8 @@ class RollingTest(OperatorTest):
         with self.clients() as seen:
             self.assertIn("restarted: a, b, c", self.update(self.file("2"), *ROLLING))
             pids = self.pids()
-            self.assertRegex(self.update(self.file("3", exe="missing"), *ROLLING, status=1), "restored.*'a'.*missing")
+            self.assertRegex(self.update(self.file("3", exe="missing"), *ROLLING, status=1),
+                             "rolled back.*'a'.*missing")
             self.assertEqual(self.pids(), pids)
             self.muster("servers", "restart", "--group", "group", "--delay", "100ms")
             self.assertFalse(set(pids) & set(self.pids()))
@@ -166,7 +167,8 @@ class RollingTest(OperatorTest):
         self.update(self.file("1", "b", b=broken))
         self.assertIn("interrupted", self.update(self.file("2", "ab", b=broken), *ROLLING, status=1))
         self.assertEqual(self.ask("group"), "a")
-        self.assertIn("restored; but with it, server 'b'", self.muster("app", "undo", "app", status=1))
+        self.assertIn("rolled back; but the previous version fails too: server 'b'",
+                      self.muster("app", "undo", "app", status=1))
 
     def test_a_retried_sync_does_not_fail_while_its_own_rollout_runs(self):
         self.hold_at_b().process.kill()

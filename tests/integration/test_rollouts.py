@@ -161,7 +161,7 @@ class OutageTest(RolloutTest):
         command = self.start("run", "web", "--keep", "--start-first", "--env", "V=2", "--delay", "1h")
         wait_until(lambda: self.servers("withdrawn")["web-1"], "the old copy is withdrawn")
         self.muster("servers", "signal", "web-1b", "SIGSEGV")
-        self.assertIn("restored", self.release(command, status=1))
+        self.assertIn("rolled back", self.release(command, status=1))
         wait_equal(self.ports, ports)
 
     def test_disabling_the_new_copy_does_not_remove_the_old_one(self):
@@ -169,7 +169,7 @@ class OutageTest(RolloutTest):
         pids = self.servers("pid")
         command = self.hold("run", "web", "--keep", "--start-first", "--env", "V=2")
         self.muster("servers", "disable", "web-1b")
-        self.assertRegex(self.release(command, status=1), "restored, because .*'web-1b' is disabled")
+        self.assertRegex(self.release(command, status=1), "rolled back, because .*'web-1b' is disabled")
         self.assertEqual(self.servers("pid"), pids)
 
     def test_two_restarts_do_not_withdraw_both_copies(self):

@@ -243,7 +243,7 @@ class UpdateTest(RunTest):
         self.muster("run", "web", "--copies", 2, *WEB, "say=all is well")
         before = self.servers("pid")
         output = self.muster("run", "web", "--copies", 2, "--delay", 0, *WEB, "say=no database", "exit=3", status=1)
-        self.assertRegex(output, "the previous descriptor is restored.*exit code 3.*ends with: no database\n")
+        self.assertRegex(output, "the update was rolled back.*exit code 3.*ends with: no database\n")
         self.assertEqual(self.versions(2), ["say=all is well"] * 2)
         self.assertEqual(self.servers("pid")["web-2"], before["web-2"])
         wait_equal(self.problems, {})
@@ -252,7 +252,7 @@ class UpdateTest(RunTest):
         self.muster("run", "web", *WEB, "v1")
         output = self.muster("run", "web", "--delay", 0, "--check", "/missing", "--grace", "100ms", *WEB, "v2",
                              status=1)
-        self.assertRegex(output, "the previous descriptor is restored.*fails its check")
+        self.assertRegex(output, "the update was rolled back.*fails its check")
         self.assertEqual(self.versions(1), ["v1"])
 
     def test_suggested_commands_do_not_lead_to_another_grid(self):
@@ -270,7 +270,7 @@ class UpdateTest(RunTest):
         self.assertRegex(output, "exit code 3.*ends with: no database\n")
         self.assertIn("muster app remove web", output)
         output = self.muster("run", "web", "--delay", 0, *WEB, "exit=4", status=1)
-        self.assertIn("exit code 4; but with it", output, "a silent process has no output to quote")
+        self.assertIn("exit code 4; but the previous version", output, "a silent process has no output to quote")
         output = self.muster("run", "web", "--delay", 0, "--", "./wbe", status=1)
         self.assertIn(f"cannot execute '{self.folder}/wbe'", output)
         self.assertIn("1 of 1 passing", self.muster("run", "web", "--delay", 0, *WEB))

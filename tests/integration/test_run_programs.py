@@ -39,7 +39,7 @@ class RealProgramTest(RunTest):
 
     def test_a_worker_passes_without_a_port(self):
         self.assertRegex(self.muster("run", "web", "--grace", "100ms", "--", "./web", "gate=never"),
-                         "(?s)1 of 1 passing.*warning: .*passes as a worker; give --port")
+                         "(?s)1 of 1 passing.*warning: .*a worker and counts as passing; give --port")
         self.assertEqual(self.problems(), {})
 
     def test_a_program_with_its_own_port_is_listed_there(self):
@@ -190,7 +190,7 @@ class SurroundingsTest(RunTest):
                          r"warning: 'web-1': it is listed at 10.0.0.1:\d+, but listens only on loopback")
         self.assertNotIn("warning", self.muster("run", "all", "--check", "tcp", "--", "./web", "host=0.0.0.0"))
         self.assertRegex(self.muster("run", "all", "--check", "tcp", "--grace", "3s", "--delay", 0, "--", "./web",
-                                     status=1), "previous descriptor is restored.*only on loopback")
+                                     status=1), "update was rolled back.*only on loopback")
 
     def test_a_check_that_is_redirected_to_a_failing_page_gets_a_warning(self):
         self.start_server()

@@ -378,7 +378,7 @@ class EachDirectionWith050(EachDirectionSince050):
 
     def test_named_ports_reach_no_old_machine_and_an_old_agent_lists_the_default_port(self):
         text = self.command_of(MUSTER, "run", "web", "--on", "n", "--", "./web", "{port.http}", status=1)
-        self.assertRegex(text, "too old for a named port|Ports: no such property")
+        self.assertRegex(text, "too old for (a|a server's|the server's) named port|Ports: no such property")
         self.assertEqual(self.starts(), [])
         new, old = (self.server, self.agent) if self.server_program == MUSTER else (self.agent, self.server)
         new.consul.register("w", Port=0, Ports=[{"Name": "a", "Port": 1}, {"Name": "b", "Port": 2, "Default": True}])
@@ -469,7 +469,7 @@ class UpdateWith040Test(AgentsTest):
         self.server.start()
         self.command_of(MUSTER, "app", "sync", "web.xml")
         plain.start()
-        wait_until(lambda: "too old for the file of variables" in self.server.muster("status"), "it is a problem")
+        wait_until(lambda: "too old for the environment file" in self.server.muster("status"), "it is a problem")
         self.assertEqual(self.starts(), [])
 
     def test_the_output_of_an_adopted_program_is_still_shown(self):

@@ -98,7 +98,7 @@ class VersionTest(ProgramTest):
 
         run_worker("exec ./web good", "--stable", "100ms")
         failure = run_worker("sleep 2; echo no database; exit 1", "--stable", "50s", status=1)
-        self.assertRegex(failure, "previous descriptor is restored, because .*exit code 1.* ends with: no database\n")
+        self.assertRegex(failure, "update was rolled back, because .*exit code 1.* ends with: no database\n")
         self.assertEqual(len(self.history("worker")), 1)
 
     def test_an_update_that_runs_but_fails_its_check_shows_its_own_last_lines(self):
@@ -172,7 +172,7 @@ class AwayTest(ProgramTest):
         with subprocess.Popen(self.command(*words), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run:
             wait_equal(lambda: self.arguments(2), ["blue"] * 2)
             self.second.kill()
-            self.assertIn("the previous descriptor is restored", run.stdout.read())
+            self.assertIn("the update was rolled back", run.stdout.read())
         self.assertEqual(self.arguments(1), ["red"])
 
     def test_a_fix_for_copies_that_are_all_away_is_stored(self):

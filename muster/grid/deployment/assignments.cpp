@@ -40,13 +40,15 @@ node_protocol::server_notice notice_about(const std::vector<descriptor::server_p
 
 result<void> check_may_run(const descriptor::server_entry& server, const node_sessions& sessions) {
   if (!sessions.origin_of(server.node).certificate.may_run_programs) {
-    return fail(errc::permission_denied, "server '{}': the certificate of node '{}' lets it run no programs", server.id,
-                server.node);
+    return fail(errc::permission_denied,
+                "server '{}': the certificate of node '{}' does not allow it to run programs; deploy the server on "
+                "another node",
+                server.id, server.node);
   }
   const auto* missing = missing_feature(server, sessions.version_of(server.node));
   if (missing == nullptr) return {};
-  return fail(errc::incompatible, "server '{}': node '{}' is too old for a {}; upgrade it", server.id, server.node,
-              missing->name);
+  return fail(errc::incompatible, "server '{}': node '{}' is too old for the server's {}; upgrade the node", server.id,
+              server.node, missing->name);
 }
 
 }  // namespace

@@ -44,7 +44,9 @@ error error_for_sent_request(const std::string& node, std::optional<node_presenc
 error error_for_unsent_request(const std::string& node, std::optional<node_presence> presence, bool is_moving) {
   const char* reason = presence == node_presence::silent ? "does not answer" : "is not active";
   if (is_moving && presence != node_presence::silent) {
-    reason = "has not moved from IceGrid, or is down; IceGrid's nodes need icegridadmin with IceGrid's locator";
+    reason =
+        "has not moved from IceGrid, or is down; to manage a node that is still in IceGrid, use icegridadmin with "
+        "IceGrid's locator";
   }
   return {errc::unavailable, fmt::format("node '{}' {}", node, reason)};
 }

@@ -29,7 +29,7 @@ bool asks_for_pong(const node_protocol::to_node& message) {
 
 void node_sessions::handle_hello(connecting_node node) {
   if (node_names_.contains(node.link)) {
-    close_link(node.link, "it has sent a second hello");
+    close_link(node.link, "the node broke the protocol by sending a second hello");
     return;
   }
   if (auto allowed = check_hello(node.hello); !allowed) {
@@ -42,7 +42,7 @@ void node_sessions::handle_hello(connecting_node node) {
     open_session(std::move(node));
   } else if (existing->second.node.hello.incarnation == node.hello.incarnation) {
     shared_.effects.links_to_close.push_back(existing->second.node.link);
-    end_session(name, "it has connected again");
+    end_session(name, "the node has reconnected, so its old session is closed");
     open_session(std::move(node));
     if (const auto pending_challenge = challenges_.find(name); pending_challenge != challenges_.end()) {
       send(name, node_protocol::ping{shared_.replica.status.log_position});
@@ -148,7 +148,9 @@ void node_sessions::tick() {
   for (const auto& [name, pending_challenge] : challenges_) {
     if (shared_.now >= pending_challenge.deadline) timed_out.push_back(sessions_.at(name).node.link);
   }
-  for (const auto link : timed_out) close_link(link, "it does not answer, and a new process has its name");
+  for (const auto link : timed_out) {
+    close_link(link, "the node does not answer, and a new process with the same name replaces it");
+  }
   if (shared_.now >= next_ping_) ping_all();
 }
 
@@ -164,15 +166,21 @@ void node_sessions::ping_all() {
       continue;
     }
     if (peer.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(peer.is_silent, true)) {
-      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", peer.node.origin.address));
+      shared_.log(event{severity::warning, "node_silent"}
+                      .with("node", name)
+                      .with("address", peer.node.origin.address)
+                      .with("message",
+                            "the node does not answer pings, so requests to it fail; check its process and network"));
       observer_.on_silence_changed(name, /*is_silent=*/true);
     }
     ++peer.missed_pings;
     send(name, node_protocol::ping{shared_.replica.status.log_position});
   }
   for (const auto link : expired) {
-    close_link(link,
-               fmt::format("it was silent for {} (IceGrid.Registry.NodeSessionTimeout)", to_duration_text(timeout)));
+    close_link(
+        link,
+        fmt::format("the node was silent for {} (IceGrid.Registry.NodeSessionTimeout); check its process and network",
+                    to_duration_text(timeout)));
   }
 }
 
@@ -230,7 +238,9 @@ const descriptor::node_facts& node_sessions::facts_of(const std::string& node) c
 
 // --- Ending sessions ---
 
-void node_sessions::handle_closed(node_protocol::link_id link) { forget_link(link, "its connection has closed"); }
+void node_sessions::handle_closed(node_protocol::link_id link) {
+  forget_link(link, "the node's connection has closed");
+}
 
 void node_sessions::close_link(node_protocol::link_id link, std::string_view reason) {
   shared_.effects.links_to_close.push_back(link);

@@ -144,7 +144,7 @@ void node_tracker::handle_message(node_protocol::link_id link, trust::peer origi
     handle_revocations(*node, std::move(revocations->entries));
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
     grid_.expect(*node);
-    sessions_.close_link(link, "it is being reloaded");
+    sessions_.close_link(link, "the node is being reloaded");
   } else if (std::get<node_protocol::subscription>(message).is_wanted) {
     assignments_.subscribe(*node);
   } else {

@@ -12,7 +12,7 @@ namespace muster::deployment {
 
 /// A descriptor feature that an old node would ignore, so that it would start the server incorrectly.
 struct server_feature {
-  std::string_view name;  ///< for messages, which put an article before it
+  std::string_view name;  ///< for messages; a noun without an article
   bool (*is_used_by)(const descriptor::server_entry&);
   std::uint32_t protocol_version;  ///< the first version of the node protocol that supports the feature
   catalog::release release;        ///< the first release whose replicas withhold such servers from older nodes
@@ -20,7 +20,7 @@ struct server_feature {
 
 /// Oldest first.
 inline constexpr auto server_features = std::to_array<server_feature>({
-    {"file of variables", descriptor::has_environment_file, node_protocol::version_with_environment_files,
+    {"environment file", descriptor::has_environment_file, node_protocol::version_with_environment_files,
      catalog::release_with::environment_files},
     {"named port", descriptor::has_named_ports, node_protocol::version_with_named_ports,
      catalog::release_with::named_ports},

@@ -75,8 +75,9 @@ bool has_comment(char previous, std::string_view rest) {
 
 std::string warning_about(const std::vector<std::ptrdiff_t>& lines) {
   if (lines.empty()) return {};
-  return fmt::format("what follows # in line {} is part of the value; give a comment its own line, or quote the value",
-                     fmt::join(lines, ", "));
+  return fmt::format(
+      "the text after # in line {} is part of the value; give a comment its own line, or quote the value",
+      fmt::join(lines, ", "));
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ TEST(environment_text, it_may_come_from_any_editor) {
 
 TEST(environment_text, a_comment_does_not_become_part_of_a_value_without_a_warning) {
   EXPECT_THAT(parse_environment_text("a='x' # y\nb=#fff\nc=x\t#y\nd='x #y'\ne=x#y\nf= # y\n").value().warning,
-              testing::StartsWith("what follows # in line 1, 3, 6 is"));
+              testing::StartsWith("the text after # in line 1, 3, 6 is"));
   EXPECT_EQ(parse_environment_text("# y\na=x\n").value().warning, "");
 }
 

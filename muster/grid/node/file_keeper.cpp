@@ -16,7 +16,8 @@ bool file_keeper::handle(const action_done& done) {
   ticket_.reset();
   const auto failure = done.failure ? done.failure->message : "";
   if (std::exchange(logged_failure_, failure) != failure && done.failure) {
-    shared_.effects.events.push_back(event{failure_event_}.with("message", failure));
+    shared_.effects.events.push_back(
+        event{failure_event_}.with("message", failure + "; check the node's disk (the node retries the write)"));
   }
   if (done.failure) {
     is_stored_ = false;

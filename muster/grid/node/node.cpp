@@ -41,7 +41,9 @@ shared_plan plan_of_output(const std::string& server, const configuration& node_
 event awaiting_plan(const std::string& server) {
   return event{severity::warning, "server_awaits_replica"}
       .with("server", server)
-      .with("message", "the replica lacks this server's last change, so the node does not start an older version");
+      .with("message",
+            "the replica lacks this server's last change, so the node does not start an older version; the server "
+            "waits for an up-to-date replica");
 }
 
 }  // namespace
@@ -88,7 +90,7 @@ void node::handle_message(link_id link, node_protocol::to_node message, instant 
   // `welcome` must come first, and only once. A `refusal` may come at any time.
   const bool is_welcome = std::holds_alternative<node_protocol::welcome>(message);
   if (is_welcome == sessions_.is_open(link) && !std::holds_alternative<node_protocol::refusal>(message)) {
-    return sessions_.handle_closed(link, "it sent a message out of order");
+    return sessions_.handle_closed(link, "the replica sent a message out of order");
   }
   sessions_.handle_traffic(link);
   std::visit([&](auto& content) { receive(link, content); }, message);
@@ -210,7 +212,11 @@ void node::receive(link_id link, node_protocol::assignment& message) {
 void node::assign_stored_plan(const descriptor::server_plan& plan) {
   auto& life_cycle = servers_.try_emplace(plan.id, found_server{plan.id}, shared_).first->second.life_cycle;
   if (life_cycle.is_assigned()) return;  // the server already has a plan, for example from its adoption
-  shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}.with("server", plan.id));
+  shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}
+                                       .with("server", plan.id)
+                                       .with("message",
+                                             "no up-to-date replica has assigned this server, so the node uses its "
+                                             "stored plan; check the replicas with `muster status`"));
   (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
   life_cycle.assign(std::make_shared<descriptor::server_plan>(configure(plan, shared_.settings.server_configuration)));
   advance(plan.id);
@@ -447,8 +453,9 @@ void node::send_reports() {
   auto links = sessions_.open_links();
   node_protocol::node_condition condition{condition_, shared_.drained_at.has_value(), reload_refusal_};
   if (shared_.now >= host_.stuck_at() && !condition_.has_failing_disk()) {
-    condition.daemon.disk_warning =
-        fmt::format("{}the node is stuck in a file, or in the start of a server", node_protocol::disk_failure_lead);
+    condition.daemon.disk_warning = fmt::format(
+        "{}the node is stuck in a file operation or in starting a server; check its disks and network mounts",
+        node_protocol::disk_failure_lead);
   }
   const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
   for (const auto link : links) {

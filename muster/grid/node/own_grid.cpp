@@ -64,7 +64,9 @@ void own_grid::join(const uuid& new_database) {
     shared_.effects.events.push_back(
         event{severity::warning, "grid_changed"}
             .with("database", new_database)
-            .with("message", fmt::format("the node leaves the grid with database {}", current_->database)));
+            .with("message", fmt::format("the node has joined another grid, and left the one with database {}; if that "
+                                         "is not intended, check its locator or --join",
+                                         current_->database)));
   }
   node_protocol::known_grid joined{.database = new_database, .configured = shared_.settings.locator_addresses};
   for (const auto& id : noted_servers()) {

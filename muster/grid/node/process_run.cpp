@@ -154,8 +154,9 @@ void process_run::advance_stop() {
 void process_run::kill() {
   effects.log(severity::warning, "server_killed")
       .with("pid", pid)
-      .with("message", end ? "other processes of the server did not end after it"
-                           : "the server did not stop within " + to_duration_text(deactivation_timeout));
+      .with("message", end ? "the server has exited, but its remaining processes did not, so the node kills them"
+                           : "the server did not stop within " + to_duration_text(deactivation_timeout) +
+                                 ", so the node kills it; if it needs more time, raise its deactivation-timeout");
   effects.send_to_host(signal_process{"SIGKILL"});
 }
 

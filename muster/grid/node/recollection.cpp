@@ -27,7 +27,8 @@ result<recollection> recall(const result<bytes>& grid_file, const result<bytes>&
                             const std::vector<std::string>& configured) {
   recollection out;
   const auto forget = [&](const std::string& reason) {
-    out.events.push_back(event{severity::warning, "grid_forgotten"}.with("message", reason));
+    out.events.push_back(event{severity::warning, "grid_forgotten"}.with(
+        "message", reason + "; the node will join the grid to which its locator or --join leads"));
   };
   auto grid = grid_file.and_then(node_protocol::decode_known_grid);
   if (!grid) {
@@ -47,7 +48,8 @@ result<recollection> recall(const result<bytes>& grid_file, const result<bytes>&
   if (plans && plans->database == out.grid->database) out.plans = std::move(plans->servers);
   if (!plans && plans.error().code != errc::not_found) {
     out.events.push_back(event{severity::warning, "plans_not_stored"}.with(
-        "message", "the file muster/plans cannot be read: " + plans.error().message));
+        "message", "the file muster/plans cannot be read: " + plans.error().message +
+                       "; the node starts no servers until it reaches a replica"));
   }
   return out;
 }

@@ -96,8 +96,9 @@ void replica_sessions::handle(link_id link, const node_protocol::refusal& messag
 void replica_sessions::handle(link_id link, const node_protocol::welcome& message) {
   auto& peer = replica_of(link);
   if (message.version < node_protocol::version_oldest || message.version > node_protocol::version_newest) {
-    return close(peer,
-                 fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
+    return close(peer, fmt::format("the replica chose version {} of the protocol, which this node does not support; "
+                                   "upgrade the older of the two",
+                                   message.version));
   }
   peer.version = message.version;
   peer.name = message.replica;
@@ -118,9 +119,10 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   if (peer.version >= node_protocol::version_with_agents) {
     shared_.tell_agent({session_kind::opened, link, peer.name, /*content=*/{}, peer.version});
   } else if (shared_.settings.is_agent) {
-    shared_.effects.events.push_back(event{severity::warning, "replica_too_old"}
-                                         .with("replica", peer.name)
-                                         .with("message", "it does not show the services of agents; upgrade it"));
+    shared_.effects.events.push_back(
+        event{severity::warning, "replica_too_old"}
+            .with("replica", peer.name)
+            .with("message", "the replica is too old to list the services of agents; upgrade it"));
   }
   if (complained_about_.erase(peer.name) != 0) complain(/*text=*/{});
   handle_traffic(link);
@@ -206,8 +208,8 @@ void replica_sessions::advance() {
     note_silence(peer);
     if (shared_.now < peer.deadline) continue;
     if (peer.link) {
-      close(peer,
-            peer.is_open ? "it has stopped responding" : "it does not answer, or its version does not support nodes");
+      close(peer, peer.is_open ? "the replica has stopped responding"
+                               : "the replica does not answer, or is too old to support nodes");
     } else if (is_worth_trying(endpoints, peer)) {
       peer.is_found = peer.is_just_lost = false;
       peer.link = link_id{++last_link_};
@@ -228,8 +230,9 @@ void replica_sessions::advance() {
 
 void replica_sessions::close(replica& peer, const std::string& reason) {
   if (peer.is_open) {
-    shared_.effects.events.push_back(
-        event{severity::warning, "session_lost"}.with("replica", peer.name).with("message", reason));
+    shared_.effects.events.push_back(event{severity::warning, "session_lost"}
+                                         .with("replica", peer.name)
+                                         .with("message", reason + "; the node tries to reconnect"));
     peer.is_just_lost = true;
     search_soon();
   } else if (std::exchange(peer.logged_failure, reason) != reason) {
@@ -281,9 +284,10 @@ void replica_sessions::search_if_due() {
   search_at_ = shared_.now + search_backoff_.next(has_master ? delay_with_master : retry_delay_max, shared_.random);
   if (!warn_at_ || shared_.now < *warn_at_) return;
   warn_at_.reset();
-  shared_.effects.events.push_back(event{severity::warning, "no_replica"}.with(
-      "message",
-      "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry is running"));
+  shared_.effects.events.push_back(
+      event{severity::warning, "no_replica"}.with("message",
+                                                  "the node has not reached a replica yet, and keeps trying; check "
+                                                  "Ice.Default.Locator or --join, and that a replica is running"));
 }
 
 // --- The node's grid, and strangers ---
@@ -347,7 +351,7 @@ bool replica_sessions::dismiss_if_outdated_copy(replica& peer) {
                                    "database that lacks later changes; stop that copy, or give those changes up and "
                                    "restart it with --force",
                                    shared_.settings.facts.name, fmt::join(keepers, "', '"), peer.name));
-  close(peer, "it runs on a restored or cloned database that lacks later changes");
+  close(peer, "the replica runs on a restored or cloned database that lacks later changes");
   peer.deadline = shared_.now + retry_delay_max;
   return true;
 }
@@ -371,7 +375,8 @@ void replica_sessions::complain(const std::string& text) {
 
 void replica_sessions::dismiss(replica& peer, const uuid& other_database) {
   shared_.effects.strangers.insert(endpoints_of(peer.internal_proxy));
-  close(peer, fmt::format("it has database {}, and this node's grid has {}", other_database, *grid_.database()));
+  close(peer, fmt::format("the replica belongs to another grid: it has database {}, and this node's grid has {}",
+                          other_database, *grid_.database()));
   peer.is_found = peer.is_just_lost = false;
 }
 

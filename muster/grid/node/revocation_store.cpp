@@ -14,7 +14,11 @@ std::vector<std::string> revocation_store::take(link_id link, const node_protoco
   unanswered_.insert(link);
   auto names = trust::merge(list_, message.entries, shared_.wall_clock_ms());
   for (const auto& name : names) {
-    shared_.effects.events.push_back(event{severity::warning, "certificates_revoked"}.with("name", name));
+    shared_.effects.events.push_back(
+        event{severity::warning, "certificates_revoked"}
+            .with("name", name)
+            .with("message",
+                  "the certificates for this name were revoked, so the node now rejects them; no action is needed"));
     shared_.effects.revoked = list_;
     file_.note_change();
   }

@@ -38,7 +38,8 @@ server::server(const found_server& directory, context& shared)
   if (directory.pid == 0 || adopt(directory)) return;
   effects_.log(severity::warning, "server_left_over")
       .with("pid", directory.pid)
-      .with("message", "an earlier node process started this server; it is stopped before it can start again");
+      .with("message",
+            "an earlier node process left this server running, and the node cannot adopt it, so it stops the process");
   run_.emplace(effects_, /*plan=*/nullptr, timeout_or_default(directory.deactivation_timeout_s));
   run_->pid = directory.pid;
   run_->begin_deactivation();
@@ -323,7 +324,7 @@ void server::handle(const process_replaced& replaced) {
   if (run_->uptime() < daemonising_time_max || health_.may_still_start(*run_)) return;
   effects_.log(severity::warning, "server_left_over")
       .with("pid", run_->pid)
-      .with("message", "the program has ended, so the processes that it has left are stopped");
+      .with("message", "the program has exited, so the node stops the processes that it left behind");
   run_->is_outdated = true;
 }
 
@@ -336,9 +337,14 @@ void server::handle(const process_ended& ended) {
   if (ended.has_leftovers) return run_->wait_for_leftovers(/*is_wanted_again=*/!must_stop());
 
   const bool is_expected = run_->end->was_expected;
-  effects_.log(is_expected && !ended.has_failed ? severity::info : severity::warning, "server_ended")
-      .with("pid", run_->pid)
-      .with("cause", ended.cause);
+  const bool is_clean = is_expected && !ended.has_failed;
+  auto& entry = effects_.log(is_clean ? severity::info : severity::warning, "server_ended")
+                    .with("pid", run_->pid)
+                    .with("cause", ended.cause);
+  if (!is_clean) {
+    entry.with("message", is_expected ? "the server failed while it was stopping; see `muster servers logs`"
+                                      : "the server exited unexpectedly; see `muster servers logs`");
+  }
   // Registrations from the ended process may still arrive, so refuse them for a while. The exception is a process that
   // exited successfully without being asked to: it may have told a service manager to start the real server.
   history_.late_registrations_until =
@@ -384,8 +390,9 @@ std::optional<result<void>> server::proof_verdict() const {
   if (proof_.has_failed() || state() == server_state::activation_timed_out) return health_.failure_verdict();
   if (auto allowed = may_start(); !allowed) return allowed;
   if (!run_ && !is_start_requested_) {
-    return result<void>{
-        fail(errc::unavailable, "{}", installed_.failure.empty() ? "it has ended" : installed_.failure)};
+    return result<void>{fail(
+        errc::unavailable, "{}",
+        installed_.failure.empty() ? "it exited before it was ready; see `muster servers logs`" : installed_.failure)};
   }
   if (!is_active() || shared_.now < *run_->activation_time + server_start_period) return std::nullopt;
   return health_.check_verdict(*run_);

@@ -21,7 +21,8 @@ void server::handle(const node_protocol::activate_adapter& command, const caller
   } else if (is_active()) {
     shared_.answer(requester, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
   } else if (!starts_on_demand() && !is_running() && !is_start_requested_) {
-    shared_.answer(requester, fail(errc::unavailable, "the server's activation mode is manual; start it by hand"));
+    shared_.answer(requester, fail(errc::unavailable,
+                                   "the server's activation mode is manual; start it with `muster servers start`"));
   } else {
     wait_for_start({requester, command.adapter});
   }
@@ -51,7 +52,9 @@ result<void> server::may_start() const {
   if (shared_.drained_at) return fail(errc::unavailable, "node '{}' is drained", shared_.settings.facts.name);
   if (is_disabled_) return fail(errc::unavailable, "the server is disabled");
   if (disabled_until_ == instant_never) {
-    return fail(errc::unavailable, "the server is disabled after a failure, until an administrator enables it");
+    return fail(
+        errc::unavailable,
+        "the server is disabled after a failure, until an administrator enables it with `muster servers enable`");
   }
   if (disabled_until_) {
     return fail(errc::unavailable, "the server is disabled after a failure, and is enabled again in {}",

@@ -38,8 +38,8 @@ void server_health::describe(const std::optional<process_run>& run, node_protoco
   out.warning = run->checks.warning;
   if (!run->is_active() || !check_ || has_binding_check()) return;
   out.warning.text = fmt::format(
-      "it has not listened on $PORT ({}) yet, so it passes as a worker; give --port if it has a port of its own, or "
-      "--check none if it needs none",
+      "it has not listened on $PORT ({}) yet, so it is assumed to be a worker and counts as passing; give --port if it "
+      "has a port of its own, or --check none if it needs none",
       listed_.number);
 }
 
@@ -179,7 +179,9 @@ bool server_health::finish_check(process_run& run, const call_done& done) {
   // The node is out of file descriptors or memory. That says nothing about the server, so do not restart it.
   if (!run.checks.unchecked_since) {
     run.checks.unchecked_since = effects_.now();
-    effects_.log(severity::warning, "check_not_run").with("message", done.failure->message);
+    effects_.log(severity::warning, "check_not_run")
+        .with("message", "the node cannot run the server's check: " + done.failure->message +
+                             "; check the node's memory and its limit of open files");
   }
   if (effects_.now() - *run.checks.unchecked_since >= unchecked_time_max && has_binding_check()) {
     run.checks.failure = "its node cannot run the check: " + done.failure->message;

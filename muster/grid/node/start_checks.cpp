@@ -6,7 +6,9 @@ namespace muster::grid_node {
 
 void start_checks::begin(const node_protocol::check_start& command, const shared_plan& present,
                          const caller& requester) {
-  if (shared_.has_failing_disk) return shared_.answer(requester, fail(errc::io_error, "the node's disk fails"));
+  if (shared_.has_failing_disk) {
+    return shared_.answer(requester, fail(errc::io_error, "the node's disk hangs or rejects writes"));
+  }
   const auto plan =
       std::make_shared<descriptor::server_plan>(configure(command.plan, shared_.settings.server_configuration));
   const open_check check{requester, plan, /*needs_room=*/!present || present->communicators != plan->communicators};

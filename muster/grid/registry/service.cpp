@@ -58,7 +58,7 @@ result<void> check_feature(const deployment::server_feature& feature, const cata
   for (const auto& node : nodes_that_need(feature, change, state->view.state)) {
     if (!replicas_are_new) return replicas_are_new;
     if (!old_nodes.contains(node)) continue;
-    return fail(errc::incompatible, "node '{}' is too old for a {}; upgrade it", node, feature.name);
+    return fail(errc::incompatible, "node '{}' is too old for a server's {}; upgrade it", node, feature.name);
   }
   return {};
 }

@@ -176,8 +176,9 @@ void machine::conclude_phase(const result<void>& outcome) {
       return may_stop_withdrawn() ? request(phase::committing, {action::commit_target}) : advance();
     case phase::committing:
       // Ignore a failure if servers were skipped: a node with a failing disk reports that it has not installed them.
-      return end({record_.left_out.empty() ? outcome : result<void>{},
-                  fail(errc::conflict, "the rollout is complete already")});
+      return end(
+          {record_.left_out.empty() ? outcome : result<void>{},
+           fail(errc::conflict, "the rollout is already complete, so it cannot be undone; use `muster app rollback`")});
     case phase::storing_failures: return request(phase::dropping, {action::drop_target});
     case phase::dropping: return end_undone_update();
     case phase::ending_restart:
@@ -257,10 +258,14 @@ std::optional<std::string> machine::server_bound_for(const std::string& node) co
 // --- Resuming ---
 
 void machine::decide_to_resume() {
-  if (is_doubtful()) return interrupt({errc::conflict, "this master may lack some of its steps"});
+  if (is_doubtful()) {
+    return interrupt({errc::conflict, "the previous master may have taken steps that this master does not know about"});
+  }
   if (!is_safe_to_resume(record_, changes_, grid_)) {
     const auto found = predict_obstacle(record_, changes_, grid_);
-    return interrupt({errc::conflict, found ? to_string(*found) : "its nodes or servers have not returned in time"});
+    return interrupt(
+        {errc::conflict,
+         found ? to_string(*found) : "some of its nodes are still down, or some of its servers are still starting"});
   }
   // After a failover, the former master's node may be down, which must not fail the rollout.
   const bool may_omit_nodes = record_.was_taken_over || skips_down_nodes(record_);
@@ -460,9 +465,9 @@ void machine::complete_update() {
 }
 
 void machine::end_undone_update() {
-  const auto rest = failure_on_way_back_.empty() ? "" : "; but with it, " + failure_on_way_back_;
-  end({fail(errc::conflict, "the previous descriptor is restored, because {}{}", record_.failure, rest),
-       rest.empty() ? result<void>{} : fail(errc::conflict, "the previous descriptor is restored{}", rest)});
+  const auto rest = failure_on_way_back_.empty() ? "" : "; but the previous version fails too: " + failure_on_way_back_;
+  end({fail(errc::conflict, "the update was rolled back, because {}{}", record_.failure, rest),
+       rest.empty() ? result<void>{} : fail(errc::conflict, "the update was rolled back{}", rest)});
 }
 
 void machine::end_restart() {

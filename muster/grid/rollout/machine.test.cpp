@@ -46,7 +46,7 @@ TEST_F(rollout_of_two, a_failure_takes_the_same_steps_backwards) {
   EXPECT_EQ(grid_.run(),
             "prove b, check previous b, withdraw b, store 1, prove b, "
             "check previous a, withdraw a, store 0, prove a, store 0, drop");
-  EXPECT_EQ(failure(), "the previous descriptor is restored, because b fails");
+  EXPECT_EQ(failure(), "the update was rolled back, because b fails");
 }
 
 TEST_F(rollout_of_two, a_failed_check_stops_no_server) {

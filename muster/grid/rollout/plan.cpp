@@ -74,10 +74,10 @@ result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_
       leave_out(progress, index);
     } else {
       return fail(errc::conflict,
-                  "this {} cannot roll, because node '{}' of server '{}' is down; with --allow-down it goes on{}; a "
-                  "service without another instance is then down while it restarts",
+                  "this {} cannot roll, because node '{}' of server '{}' is down; bring that node back, or skip it "
+                  "with --allow-down{}; a service without another instance is then down while it restarts",
                   progress.is_restart() ? "restart" : "update", grid.server(step.server).target_node, step.server,
-                  progress.is_restart() ? " without that node" : ", and that node gets it when it returns");
+                  progress.is_restart() ? "" : " (the node gets the update when it returns)");
     }
   }
   return {};

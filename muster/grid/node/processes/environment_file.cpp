@@ -53,7 +53,7 @@ result<grid_node::environment_text> read_environment_file(const descriptor::serv
   }
   return read_variables(path).map_error([&](error cause) {
     cause.message +=
-        guard ? fmt::format(" (its file of variables, as the user '{}')", user->name) : " (its file of variables)";
+        guard ? fmt::format(" (its environment file, as the user '{}')", user->name) : " (its environment file)";
     return cause;
   });
 }

@@ -50,7 +50,9 @@ bool fit_text(std::string& text, std::size_t bytes_max) {
   return used > bytes_max;
 }
 
-tl::unexpected<error> position_lost() { return fail(errc::not_found, "the file does not lead to the position"); }
+tl::unexpected<error> position_lost() {
+  return fail(errc::not_found, "the file was truncated or replaced since the last read");
+}
 bool has_lost_position(const result<file_chunk>& chunk) { return !chunk && chunk.error().code == errc::not_found; }
 
 class text_file {

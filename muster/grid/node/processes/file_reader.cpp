@@ -59,7 +59,8 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
   const auto property = stream_property(request.kind);
   const auto path = plan.communicators.empty() ? "" : grid_node::property_value(plan.communicators.front(), property);
   if (path.empty()) {
-    return fail(errc::unavailable, "server '{}' has no such file; set its {}, or IceGrid.Node.Output", plan.id,
+    return fail(errc::unavailable,
+                "server '{}' does not write this output to a file; set its {}, or IceGrid.Node.Output", plan.id,
                 property);
   }
   return full_path(std::filesystem::path{plan.working_directory} / path);
@@ -85,7 +86,8 @@ void file_reader::read_own_file(const streams& own_streams, const node_protocol:
   if (request.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
   const auto& name = request.kind == file_kind::standard_output ? own_streams.output : own_streams.errors;
   if (name.empty()) {
-    return done(fail(errc::unavailable, "the process has no such file; set its {}", stream_property(request.kind)));
+    return done(fail(errc::unavailable, "the process does not write this output to a file; set its {}",
+                     stream_property(request.kind)));
   }
   const auto path = full_path(name);
   auto read = [path, request] { return read_chunk(path, request); };

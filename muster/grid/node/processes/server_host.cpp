@@ -64,7 +64,8 @@ result<void> check_fixed_port(const descriptor::server_plan& plan) {
   if (value_of("Muster.NeedsFreePort") != "1" || !port || !is_taken_on_loopback(static_cast<std::uint16_t>(*port))) {
     return {};
   }
-  return fail(errc::unavailable, "another program listens on its port {}", *port);
+  return fail(errc::unavailable, "another program listens on its port {}; stop that program, or choose another port",
+              *port);
 }
 
 }  // namespace

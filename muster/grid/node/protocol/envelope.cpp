@@ -40,20 +40,21 @@ bytes seal(const uuid& database, byte_view content) {
 
 result<opened> open(byte_view file, bare_form form) {
   if (is_bare(file, form)) return opened{.content = {file.begin(), file.end()}, .is_bare = true};
-  if (file.size() < magic.size() + checksum_bytes) return fail(errc::corrupt, "it is damaged: it is too short");
+  if (file.size() < magic.size() + checksum_bytes) return fail(errc::corrupt, "it is corrupt (too short)");
   // Verify the checksum first, so that a corrupt format number is not mistaken for a later format.
   const auto covered = file.first(file.size() - checksum_bytes);
   if (byte_reader{file.last(checksum_bytes)}.u64() != XXH3_64bits(covered.data(), covered.size())) {
-    return fail(errc::corrupt, "it is damaged: it has a wrong checksum");
+    return fail(errc::corrupt, "it is corrupt (wrong checksum)");
   }
   byte_reader in{covered.subspan(magic.size())};
   if (const auto found = in.u8(); found > format) {
-    return fail(errc::incompatible, "a later release has written it in format {}, and this one reads format {}", found,
+    return fail(errc::incompatible,
+                "a later release has written it in format {}, and this one reads format {}; upgrade Muster", found,
                 format);
   }
   const auto database = in.id();
   const auto content = in.rest();
-  if (in.failed()) return fail(errc::corrupt, "it is damaged: it is too short");
+  if (in.failed()) return fail(errc::corrupt, "it is corrupt (too short)");
   return opened{database, {content.begin(), content.end()}};
 }
 

@@ -176,7 +176,9 @@ result<Message> read_message(byte_view input) {
 template <typename Record>
 result<Record> read_stored_record(byte_view input) {
   auto record = envelope::open(input).and_then([](const auto& file) { return read_message<Record>(file.content); });
-  if (record && record->format != Record{}.format) return fail(errc::incompatible, "the record has a later format");
+  if (record && record->format != Record{}.format) {
+    return fail(errc::incompatible, "the record has a format that this release does not support; upgrade Muster");
+  }
   return record;
 }
 
