@@ -89,13 +89,13 @@ agent_backend::freshness agent_backend::age() const {
 }
 
 void agent_backend::confirm(const api::responder& done) {
-  // The replica sends its answer after the changes that it has by then.
+  // The replica first sends its pending changes, so the agent is up to date when the answer arrives.
   pass_on(/*sender=*/{}, {"GET", "/v1/status/leader?consistent"}, sink_of(done));
 }
 
 void agent_backend::reload(const api::responder& done) {
   agent_.reload([done](const result<void>& outcome) {
-    // The request is right even if a file is wrong.
+    // Answer with 500, because an invalid file is not the fault of the request.
     done(outcome ? api::response{} : api::to_response(outcome.error(), 500));
   });
 }
@@ -108,7 +108,7 @@ void agent_backend::administer(const api::credentials& sender, const std::string
 void agent_backend::edit(const api::credentials& sender, const std::string& /*user*/, api::request asked,
                          const catalog::service_edit& wanted, const api::responder& done) {
   if (!is_external(wanted)) return agent_.edit(wanted, sender.is_on_this_machine, consul::answer_with(done, wanted));
-  // The replica would refuse a token that this agent has ignored, also in the query.
+  // Remove a token that this agent has ignored, from the header and the query, because the replica would reject it.
   auto admitted = sender;
   const auto given = api::parse_authorization(sender.authorization);
   const auto owner = given ? find_token(given->secret).value_or(std::nullopt) : std::nullopt;

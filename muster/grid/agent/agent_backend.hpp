@@ -8,7 +8,8 @@
 
 namespace muster::agent_runtime {
 
-/// An agent behind Consul's interface. It answers by itself, except for what concerns the database.
+/// Implements Consul's HTTP interface for an agent. It answers locally, and forwards only the requests that concern the
+/// database.
 class agent_backend final : public front_end::consul_backend {
  public:
   agent_backend(agent_driver& agent, const config::agent_settings& settings);
@@ -34,7 +35,7 @@ class agent_backend final : public front_end::consul_backend {
   [[nodiscard]] result<std::optional<api::principal>> find_token(std::string_view token) const;
 
   agent_driver& agent_;
-  const std::string address_;  ///< stands for callers on loopback when their requests go to a replica
+  const std::string address_;  ///< replaces a loopback caller's address in a request that is forwarded to a replica
   const api::admission_rules rules_;
 };
 

@@ -79,7 +79,7 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
   }
   const auto wanted = api::read_instance_request({request.method, request.target});
   if (wanted && !*wanted) return front_end::json_responder_of(exchange)(api::to_response(wanted->error()));
-  // An id that this agent does not have may be one of the database.
+  // An instance that this agent does not have may be registered in the replicas' database.
   const bool is_own = wanted && (std::holds_alternative<catalog::register_instance>((*wanted)->edits.front()) ||
                                  agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
   if (is_own) return edit(exchange, sender, **wanted);
@@ -89,7 +89,7 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
 bool agent_door::is_for_own_replica(const os::http_request& request, const api::credentials& sender) const {
   if (!collocated_.take) return false;
   if (!collocated_.is_empty() || collocated_.is_from_root(request, sender)) return true;
-  // An empty replica can only say why it does not serve.
+  // An empty replica can only explain why it does not serve, so it is the last resort.
   return !collocated_.has_lost_database() && !agent_.current()->has_source && !reads(request, "/api/v1/services");
 }
 
@@ -116,7 +116,8 @@ void agent_door::pass_on(const std::shared_ptr<os::http_exchange>& exchange, con
     const auto& request = exchange->request();
     backend_.pass_on(sender, {request.method, request.target, std::move(body)}, sink_for(exchange, sender));
   };
-  // A stranger must neither take up the way to the replica, nor memory with a body.
+  // Authorize first, so that an unauthorized caller can neither load the link to the replica nor fill memory with a
+  // body.
   const bool is_read = exchange->request().method == "GET";
   const auto user = backend_.judge(sender, is_read ? api::right::read : api::right::register_services);
   if (!user) {

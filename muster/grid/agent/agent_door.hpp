@@ -10,13 +10,13 @@
 
 namespace muster::agent_runtime {
 
-/// Takes an agent's HTTP requests. It answers Consul's interface, and passes `/api/v1/` on to a replica, except for the
+/// An agent's HTTP front end. It answers Consul's interface, and passes `/api/v1/` on to a replica, except for the
 /// edits of its own instances. It has a thread of its own. Any thread may call it.
 class agent_door {
  public:
   /// The replica in this process. The functions are empty if there is none.
   struct replica_door {
-    /// The credentials have passed `api::screen`.
+    /// Hands a request to the replica. The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
     std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
     std::function<bool()> knows_services{};     ///< after a reload, requests wait some seconds until it is true
@@ -32,9 +32,9 @@ class agent_door {
   ~agent_door() { stop(); }
 
   void take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls);
-  /// Makes the waiting queries look at the services.
+  /// Makes the blocking queries check whether the services have changed.
   void wake();
-  /// Answers the blocking queries, and holds no further one.
+  /// Answers all blocking queries. Later queries no longer block.
   void stop_blocking() {
     strand_.post([this] { consul_.stop_blocking(); });
   }
@@ -47,7 +47,7 @@ class agent_door {
   void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
             const api::instance_request& wanted);
   void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
-  /// Relays a replica's answer, and adds what only this agent can say.
+  /// Returns a sink that relays a replica's answer. It adds the token file, or falls back to the agent's service list.
   [[nodiscard]] agent_driver::call_sink sink_for(const std::shared_ptr<os::http_exchange>& exchange,
                                                  const api::credentials& sender) const;
 

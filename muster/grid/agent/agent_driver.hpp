@@ -54,15 +54,15 @@ class agent_driver {
   agent_driver& operator=(const agent_driver&) = delete;
   ~agent_driver() { stop(); }
 
-  /// Loads the disk and the files of definitions, and starts. Call it first. Unless the node has a grid, the agent
-  /// forgets what it knew of its former one.
+  /// Loads the stored state and the service definition files, and starts the agent. Call it first. If the node belongs
+  /// to no grid, the agent forgets its former grid.
   [[nodiscard]] result<void> open();
-  /// Returns when the message for the replicas has been passed to `ports::send`.
+  /// Tells the replicas that the agent shuts down. Returns when the message has been passed to `ports::send`.
   void say_farewell();
   /// Finishes the write that is under way. Callers that still wait get no answer.
   void stop(bool is_reload = false);
 
-  /// Whether a reload has started this process, which goes on from the knowledge of the previous one.
+  /// Whether this process was started by a reload, and has taken over the previous process's knowledge.
   [[nodiscard]] bool has_resumed() const noexcept { return has_resumed_; }
 
   /// The `HOST:PORT` of the servers that the agent knew before this start.
@@ -79,9 +79,9 @@ class agent_driver {
   void handle_address_lost(bool is_lost);
   /// Also fails with `permission_denied` for a check that the agent may not run.
   void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
-  /// Reads the files of definitions again. If one is invalid, nothing changes.
+  /// Reads the service definition files again. If one is invalid, nothing changes.
   void reload(const edit_done& done);
-  /// A caller reads the topic. This is cheap if `is_known`.
+  /// Records that a caller reads the topic, so that the agent subscribes to it. This is cheap if `is_known`.
   void want(const std::string& topic, bool is_known);
   /// Asks a replica to start a sleeping service. The request may be lost, so repeat it while a caller waits.
   void start_service(const services::wake_request& wanted);
@@ -107,7 +107,7 @@ class agent_driver {
   bool has_resumed_{false};
 
   std::mutex wants_mutex_;
-  std::unordered_map<std::string, instant> wanted_at_;  ///< when the core last heard of each topic
+  std::unordered_map<std::string, instant> wanted_at_;  ///< when each topic was last passed to `handle_want`
   instant wants_expire_at_{};
 
   // These belong to `strand_`.

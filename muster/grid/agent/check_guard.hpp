@@ -7,15 +7,16 @@
 
 namespace muster::agent_runtime {
 
-/// Applies `services::agent_may_call` to an agent's checks. The settings must outlive it, and the guards that it makes.
+/// Applies `services::agent_may_call` to an agent's checks. The settings must outlive this object and the guards that
+/// it returns.
 class check_guard {
  public:
   check_guard(const config::agent_settings& settings, std::vector<std::string> arbiter_urls);
 
-  /// For each connection of a check.
+  /// Returns the guard that approves each connection of a check.
   [[nodiscard]] probes::address_guard guard_for(const catalog::check_origin& origin) const;
-  /// Gives the edit's checks their origin, and refuses those that name a forbidden address. A host name is judged at
-  /// each run, by the addresses that it has then.
+  /// Gives the edit's checks their origin, and refuses those that name a forbidden address. The addresses of a host
+  /// name are checked at each run instead.
   [[nodiscard]] result<void> admit(catalog::service_edit& wanted, bool is_from_own_machine) const;
 
  private:

@@ -77,12 +77,12 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   };
   std::vector<definition> all;
   for (const auto& file : *files) {
-    if (file.filename().string().starts_with('.')) {  // editors keep their own files so
+    if (file.filename().string().starts_with('.')) {  // editors name their temporary files like this
       warn(file, "it is skipped, because its name begins with a dot");
       continue;
     }
     const auto syntax = syntax_of(file).value();
-    // In HCL, a comment would go on to the end of such a file.
+    // Reject lines that end in a lone CR in HCL, where a comment would then extend to the end of the file.
     const auto line_ends = syntax == consul::file_syntax::json ? os::lone_cr::accepted : os::lone_cr::refused;
     const auto text = os::read_text_file(file, consul::body_bytes_max, line_ends);
     if (!text) return fail(text.error());
@@ -102,7 +102,8 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   for (auto& one : all) {
     auto& [file, edit] = one;
     auto added = admit_scripts(one, settings);
-    // The machine may only have lost an address. The guard refuses each run of such a check, so that fails alone.
+    // Only warn, because the machine may just have lost an address. The guard rejects each run, so only this check
+    // fails.
     if (const auto allowed = guard.admit(edit, /*is_from_own_machine=*/true); !allowed) {
       warn(file, allowed.error().message);
     }

@@ -7,8 +7,9 @@
 
 namespace muster::agent_runtime {
 
-/// Reads the services and checks that the files `*.json` and `*.hcl` in the agent's folder define. The services come
-/// first, because a check may belong to a service of another file. An error names its file. `log` gets the warnings.
+/// Reads the services and checks that the files `*.json` and `*.hcl` in the agent's definition directory define. The
+/// services come first, because a check may belong to a service of another file. An error names its file. `log` gets
+/// the warnings.
 ///
 /// The files must be valid by themselves, whatever is registered. So a start that once succeeded cannot fail later.
 [[nodiscard]] result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings,

@@ -10,7 +10,7 @@ agents::coverage want_names(agent_driver& agent, const agents::knowledge& knowle
   const auto& view = knowledge.picture.services;
   const auto need = [&](const std::string& topic) {
     const auto found = knowledge.of_topic(topic);
-    // Anybody can ask for any name, so only those that exist are followed.
+    // Any client can ask for any name, so subscribe only to services that exist.
     if (topic == agents::all_hosts || view.has(topic)) agent.want(topic, found == known);
     return found;
   };
@@ -20,7 +20,8 @@ agents::coverage want_names(agent_driver& agent, const agents::knowledge& knowle
     worst = std::max(worst, need(name));
     has_own |= view.by_name.get(name) != nullptr;
   }
-  // Without outlines each other reading of the name is unknown, but an instance of the agent's own is an answer.
+  // A DNS name can have several interpretations. Before a replica has listed the services, the agent cannot rule out
+  // the others, but a local instance is still a valid answer.
   if (worst == unknown && has_own && !knowledge.facts) worst = known;
   return names.nodes.empty() ? worst : std::max(worst, need(std::string{agents::all_hosts}));
 }

@@ -5,7 +5,8 @@
 
 namespace muster::agent_runtime {
 
-/// An agent behind a `dns_door`. A query for a service that the agent does not follow yet waits for it.
+/// Connects a `dns_door` to an agent. If the agent has not subscribed to a service yet, a query waits for its
+/// instances.
 [[nodiscard]] dns::dns_door::ports dns_backend_of(agent_driver& agent);
 
 }  // namespace muster::agent_runtime

@@ -7,16 +7,17 @@
 
 namespace muster::agent_runtime {
 
-/// What an agent must know of its grid after a restart, before any replica has told it. The file has one line for each
+/// The addresses that an agent needs after a restart, before it has reached a replica. The file has one line for each
 /// entry: `server HOST:PORT` or `arbiter URL`.
 struct grid_notes {
-  std::vector<std::string> servers{};  ///< the one that was learnt last comes first
+  std::vector<std::string> servers{};  ///< the most recently learnt first
   std::vector<std::string> arbiter_urls{};
 
   /// A file that is missing or unusable has no entries.
   [[nodiscard]] static grid_notes load(const os::state_file& file, event_log& log);
   [[nodiscard]] result<void> save(const os::state_file& file) const;
-  /// Servers that are down now stay, up to a limit, because they may be the ones that run at the next start.
+  /// Returns the notes updated with `facts`. Keeps a limited number of servers that are down now, because they may be
+  /// the only ones running at the next start.
   [[nodiscard]] grid_notes with(const agents::grid_facts& facts) const;
 
   friend bool operator==(const grid_notes&, const grid_notes&) = default;

@@ -10,11 +10,11 @@
 namespace muster::agent_runtime {
 namespace {
 
-/// A grid that changes all the time then makes each agent write less than 1 GB a day.
-constexpr duration rest_per_saved_byte = std::chrono::microseconds{100};
-constexpr duration save_rest_max = std::chrono::minutes{5};
+/// This pause limits each agent to less than 1 GB of writes a day, even if the grid changes all the time.
+constexpr duration pause_per_saved_byte = std::chrono::microseconds{100};
+constexpr duration save_pause_max = std::chrono::minutes{5};
 
-/// A bare file has the byte 1 before the content, and a checksum of its own after it.
+/// A bare file (one without an envelope) has the byte 1 before the content, and a checksum of its own after it.
 result<agents::stored_knowledge> decode_file(const envelope::opened& file) {
   if (!file.is_bare) return agents::decode_stored_knowledge(file.content);
   const auto bare = os::lmdb::sealed_value::split(file.content);
@@ -44,7 +44,7 @@ void knowledge_file::stop(const std::optional<services::ttl_remainders>& handed_
 
 void knowledge_file::look() {
   const auto known = current_();
-  // A token that has been removed must not return with the next boot.
+  // Save new facts immediately: a token that has been removed must not become valid again after a reboot.
   const bool is_urgent = saved_ && (saved_->facts != known->facts || saved_->has_source != known->has_source);
   if (known != saved_ && (is_urgent || strand_.now() >= next_save_at_)) save(known, /*handed_over=*/{});
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });
@@ -57,7 +57,7 @@ void knowledge_file::save(const knowledge_pointer& known, const std::optional<se
   if (handed_over) stored.ttls = *handed_over;
   const auto content = encode(stored);
   const auto written = file_.save(content);
-  next_save_at_ = os::now() + std::min(save_rest_max, rest_per_saved_byte * std::ssize(content));
+  next_save_at_ = os::now() + std::min(save_pause_max, pause_per_saved_byte * std::ssize(content));
   saved_ = written ? known : nullptr;
   if (!std::exchange(has_failed_, !written) && !written) {
     log_.write(event{severity::warning, "knowledge_not_stored"}.with("message", written.error().message));

@@ -10,8 +10,8 @@
 
 namespace muster::agent_runtime {
 
-/// Keeps what an agent knows of its grid on the disk, on a thread of its own. The content is a `stored_knowledge`.
-/// Only one thread calls it.
+/// Saves an agent's knowledge of its grid to disk, on a thread of its own. The content is a `stored_knowledge`. Only
+/// one thread calls it.
 class knowledge_file {
  public:
   using knowledge_pointer = std::shared_ptr<const agents::knowledge>;
@@ -21,15 +21,15 @@ class knowledge_file {
 
   /// Nothing if the file is missing or unusable.
   [[nodiscard]] std::optional<agents::stored_knowledge> load();
-  /// Leaves a file that `load` has failed to read. Only what a replica says replaces that.
+  /// Removes the file, unless `load` had an I/O error. In that case, only new data from a replica replaces the file.
   void remove() const {
     if (!has_read_failed_) file_.remove();
   }
-  /// Saves each change soon. The larger the file, the longer that may take.
+  /// Starts saving changes in the background. The larger the file, the longer the pause between two saves.
   void start() {
     strand_.post([this] { look(); });
   }
-  /// Saves a last time, and waits for that. Later calls do nothing. Only a reload has `handed_over`.
+  /// Saves a last time, and waits for that. Later calls do nothing. `handed_over` is set only for a reload.
   void stop(const std::optional<services::ttl_remainders>& handed_over);
 
  private:

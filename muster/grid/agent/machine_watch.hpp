@@ -12,11 +12,11 @@
 
 namespace muster::agent_runtime {
 
-/// Looks at the agent's address and at its disk once a second. It has its own thread, because both may hang.
+/// Checks the agent's address and disk space once a second. It has its own thread, because both checks may hang.
 class machine_watch {
  public:
   struct subjects {
-    std::string address;  ///< one that the machine has never had, such as a router's, is never lost
+    std::string address;  ///< never counts as lost if the machine has never had it, as behind NAT
     std::filesystem::path directory;
     /// Optional. It is called every few seconds while the address is lost, and may block.
     std::function<void()> on_address_lost{};
@@ -31,13 +31,13 @@ class machine_watch {
   void look();
 
   const subjects watched_;
-  /// It holds the agent's address once the machine has had that.
+  /// Records that the machine has had the agent's address at some time.
   const os::state_file address_file_{watched_.directory / "muster" / "address", envelope::bare_form::text};
   const bytes address_{watched_.address.begin(), watched_.address.end()};
   agent_driver& agent_;
   event_log& log_;
   bool has_had_address_{false};
-  std::uint64_t misses_{0};  ///< of the address, in a row
+  std::uint64_t misses_{0};  ///< consecutive checks that have not found the address
   std::atomic<std::uint64_t> disk_bytes_{0};
   std::atomic<std::uint64_t> disk_free_bytes_{0};
   os::strand strand_{{.name = "agent machine"}};

@@ -10,7 +10,7 @@
 namespace muster::agent_runtime {
 namespace {
 
-/// `lead`, and as much of the end of `output` as a check's output has room for.
+/// Returns `lead` followed by the end of `output`, truncated to the size limit of a check's output.
 std::string with_end_of(const std::string& output, const std::string& lead) {
   const auto text = escape_invalid_utf8(output);
   const auto room = catalog::check_output_bytes_max - lead.size();
@@ -19,10 +19,10 @@ std::string with_end_of(const std::string& output, const std::string& lead) {
   return lead + std::string{end};
 }
 
-enum class path_role : std::uint8_t { target, way };
+enum class path_role : std::uint8_t { target, ancestor };
 
-/// Looks at each folder and link on the way to `whole`, as the kernel would pass them. A sticky folder such as /tmp may
-/// be on the way, because users replace only their own entries there.
+/// Checks the owner and mode of each directory and symbolic link in the path `whole`. An ancestor may be a sticky
+/// directory such as /tmp, because users can replace only their own entries there.
 result<void> check_trusted_writers(const std::filesystem::path& whole, path_role role) {
   struct stat status {};
   ::stat("/", &status);
@@ -33,13 +33,13 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
     return fail(errc::permission_denied, "cannot tell who may write '{}'", whole.string());
   }
   if (whole.has_relative_path()) {
-    if (auto above = check_trusted_writers(whole.parent_path(), path_role::way); !above) return above;
+    if (auto above = check_trusted_writers(whole.parent_path(), path_role::ancestor); !above) return above;
   }
   const bool is_link = S_ISLNK(status.st_mode);
   const bool has_trusted_owner = status.st_uid == 0 || status.st_uid == machine_root || status.st_uid == ::geteuid();
   const bool is_open = !is_link && (status.st_mode & (S_IWGRP | S_IWOTH)) != 0;
-  const bool is_sticky_way = role == path_role::way && (status.st_mode & S_ISVTX) != 0;
-  if (!has_trusted_owner || (is_open && !is_sticky_way)) {
+  const bool is_sticky_ancestor = role == path_role::ancestor && (status.st_mode & S_ISVTX) != 0;
+  if (!has_trusted_owner || (is_open && !is_sticky_ancestor)) {
     return fail(errc::permission_denied, "it runs a script, so only root and the agent's user may write '{}'",
                 whole.string());
   }

@@ -9,7 +9,7 @@
 
 namespace muster::agent_runtime {
 
-/// Fails with `permission_denied` if another user than root and this process's could change or replace the file.
+/// Fails with `permission_denied` if any user except root and this process's user could change or replace the file.
 [[nodiscard]] result<void> check_may_define_scripts(const std::filesystem::path& file);
 
 /// Runs the checks that are scripts, with Consul's rule: the exit code 0 passes, 1 is a warning, and all else fails.

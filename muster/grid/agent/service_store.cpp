@@ -15,7 +15,7 @@ namespace {
 
 namespace lmdb = os::lmdb;
 
-/// Only addresses are reserved. This holds the most instances, each of the largest size, twice.
+/// This reserves only address space. It is twice what the maximum number of instances of the maximum size needs.
 constexpr std::uint64_t store_map_bytes = std::uint64_t{8} << 30U;
 constexpr std::string_view boot_key = "boot";
 constexpr std::string_view instance_key_prefix = "c";
@@ -32,24 +32,24 @@ std::string current_boot_id() {
 }
 
 struct file_content {
-  std::map<std::string, bytes, std::less<>> sound_records;
+  std::map<std::string, bytes, std::less<>> intact_records;
   bool needs_rewrite{false};
   std::optional<error> damage;
 };
 
-/// Fails only for other reasons than damage.
+/// Reads the file's intact records. Corruption is not an error, but is returned in `file_content::damage`.
 result<file_content> examine(const std::filesystem::path& file) {
   file_content out;
   const auto take = [&](const lmdb::page_reader::record& found) -> result<void> {
     std::string key{found.key.begin(), found.key.end()};
     const auto sealed = lmdb::sealed_value::split(found.value);
     if (sealed && sealed->checksum == replication::named_checksum(key, sealed->content)) {
-      out.sound_records.emplace(std::move(key), bytes{sealed->content.begin(), sealed->content.end()});
+      out.intact_records.emplace(std::move(key), bytes{sealed->content.begin(), sealed->content.end()});
     } else if (key == boot_key && found.value.size() == current_boot_id().size()) {
-      out.sound_records.emplace(std::move(key), bytes{found.value.begin(), found.value.end()});
+      out.intact_records.emplace(std::move(key), bytes{found.value.begin(), found.value.end()});
       out.needs_rewrite = true;
     } else if (key.starts_with(unchecked_key_prefix) && catalog::decode_registration(found.value)) {
-      out.sound_records.emplace(key.replace(0, 1, instance_key_prefix), bytes{found.value.begin(), found.value.end()});
+      out.intact_records.emplace(key.replace(0, 1, instance_key_prefix), bytes{found.value.begin(), found.value.end()});
       out.needs_rewrite = true;
     } else {
       out.damage = error{errc::corrupt, "a record has a wrong checksum"};
@@ -59,7 +59,7 @@ result<file_content> examine(const std::filesystem::path& file) {
   const auto read = lmdb::page_reader::open(file).and_then([&](lmdb::page_reader pages) {
     out.needs_rewrite = pages.has_hidden_commit();
     const auto walked = pages.read(pages.header().main, /*flags=*/0, take);
-    if (pages.has_met_free_page()) out.sound_records.clear();  // they may be outdated
+    if (pages.has_met_free_page()) out.intact_records.clear();  // they may be outdated
     return walked.and_then([&] { return pages.check_free_list(); });
   });
   if (read || read.error().code == errc::not_found) return out;
@@ -68,7 +68,7 @@ result<file_content> examine(const std::filesystem::path& file) {
   return out;
 }
 
-/// Afterwards the file exists, has checksums and is whole.
+/// Creates, upgrades or repairs the file. Afterwards it exists, has checksums and is intact.
 result<void> prepare_file(const std::filesystem::path& directory, event_log& log) {
   const auto file = directory / "data.mdb";
   const auto found = examine(file);
@@ -81,14 +81,14 @@ result<void> prepare_file(const std::filesystem::path& directory, event_log& log
   auto fresh = os::database_file::begin(directory, missing ? 0 : growth_max * file_bytes);
   if (!fresh) return fail(fresh.error());
   const auto written =
-      fresh->write_named(/*table=*/nullptr, found->sound_records).and_then([&] { return fresh->finish(kept_as); });
+      fresh->write_named(/*table=*/nullptr, found->intact_records).and_then([&] { return fresh->finish(kept_as); });
   if (!written) return fail(written.error());
   if (!found->damage) return {};
   log.write(event{severity::error, "services_damaged"}.with(
       "message", fmt::format("{}; it is kept as '{}', and the agent goes on with the {} instances that are whole; "
                              "register the others again",
                              os::damage_in(file, found->damage->message).value().message, kept_as.filename().string(),
-                             found->sound_records.size() - found->sound_records.count(boot_key))));
+                             found->intact_records.size() - found->intact_records.count(boot_key))));
   return {};
 }
 
@@ -101,7 +101,7 @@ result<service_store> service_store::open(const std::filesystem::path& directory
   if (auto prepared = prepare_file(directory, log); !prepared) return fail(prepared.error());
   auto database = lmdb::environment::open(directory, {.map_bytes = store_map_bytes, .without_lock_file = true});
   if (!database) return fail(database.error());
-  ::fcntl(database->file(), F_SETFD, FD_CLOEXEC);  // the checks' headers may hold secrets
+  ::fcntl(database->file(), F_SETFD, FD_CLOEXEC);  // keep it from child processes: headers may hold secrets
   for (const auto& changed : {directory, directory.parent_path()}) {
     if (auto synced = os::sync_directory(changed); !synced) return fail(synced.error());
   }
@@ -117,7 +117,7 @@ result<agents::stored_services> service_store::read() {
   lmdb::cursor position;
   if (status == 0) status = position.open(reading.get(), table);
   agents::stored_services out;
-  bool is_from_this_boot = false;  // also if damage took the record that tells
+  bool is_from_this_boot = false;  // stays false if the boot id was lost to corruption
   MDB_val key{};
   MDB_val value{};
   for (auto step = MDB_FIRST; status == 0 && (status = position.move(key, value, step)) == 0; step = MDB_NEXT) {
@@ -149,7 +149,7 @@ void service_store::void_stale_results(std::vector<catalog::registration>& recor
   for (auto& record : records) {
     const auto before = record.checks;
     for (auto& [check, last] : record.checks) {
-      // A program that renews a long TTL may not have missed the agent.
+      // With a long TTL, no renewal may have been due while the agent was down.
       const std::chrono::milliseconds ttl{check.kind == catalog::check_kind::ttl ? check.interval_ms : 0};
       if (absence > std::max<duration>(ttl, short_absence_max) && last.status != catalog::health::critical) last = {};
     }
@@ -161,7 +161,7 @@ void service_store::void_stale_results(std::vector<catalog::registration>& recor
 }
 
 void service_store::mark_alive() const {
-  // Opening it with O_TRUNC sets its time.
+  // Opening the file with O_TRUNC updates its modification time.
   const os::file_descriptor file{
       ::open((directory_ / alive_file).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, os::file_mode)};
 }

@@ -14,15 +14,16 @@ namespace muster::agent_runtime {
 ///
 /// The key `boot` has the id of the boot in which the file was last written. Each other key is `c` and an instance's
 /// id, and has that instance in the format of the database's rows. Each value ends with its checksum. Release 0.3.0
-/// wrote no checksums, and `i` instead of `c`. The time of the empty file `alive` tells how long the agent has not run.
+/// wrote no checksums, and `i` instead of `c`. The modification time of the empty file `alive` tells how long the agent
+/// was down.
 class service_store {
  public:
-  /// Creates the directory and the file if they are missing. It keeps a damaged file aside, goes on with the sound
-  /// registrations, and says so in the log.
+  /// Creates the directory and the file if they are missing. If the file is corrupt, it keeps a copy, continues with
+  /// the intact registrations, and logs an error.
   [[nodiscard]] static result<service_store> open(const std::filesystem::path& directory, event_log& log);
 
-  /// Voids the results of checks that have gone stale while the agent did not run.
-  /// Fails with `corrupt` or `incompatible` unless all of it can be read.
+  /// Loads the registrations, and resets the check results that became stale while the agent was down. Fails with
+  /// `corrupt` or `incompatible` if any record is unreadable.
   [[nodiscard]] result<agents::stored_services> load();
   /// Atomic and durable. Fails with `storage_full` or `io_error`.
   [[nodiscard]] result<void> store(const std::vector<agents::stored_change>& changes);

@@ -26,7 +26,8 @@ std::string key_of(const ice_request& request) {
 
 }  // namespace
 
-// Each answer has its key and its reply. A bare file begins with the byte 1, and has a checksum after each answer.
+// Each stored answer is a key and a reply. A bare file (one without an envelope) begins with the byte 1, and has a
+// checksum after each answer.
 answer_table::answer_table(const envelope::opened& stored) {
   byte_reader in{byte_view{stored.content}.subspan(stored.is_bare ? 1 : 0)};
   while (!in.at_end()) {

@@ -11,8 +11,7 @@
 
 namespace muster::local_locator {
 
-/// The replicas' last answers, for the time without any. It drops those that have gone unasked for longest. Sans-IO,
-/// and owned by one thread.
+/// An LRU cache of the replicas' last answers, for use while no replica is reachable. Sans-IO, and owned by one thread.
 class answer_table {
  public:
   /// `stored` has an earlier result of `encode`, or nothing.
@@ -20,8 +19,8 @@ class answer_table {
   answer_table(const answer_table&) = delete;
   answer_table& operator=(const answer_table&) = delete;
 
-  /// An exception, or a reply with the null proxy or an empty list, removes the earlier answer. Requests with different
-  /// contexts count as different, because a filter may read the context.
+  /// Caches an answer. An exception, or a reply with the null proxy or an empty list, removes the earlier answer.
+  /// Requests with different contexts count as different, because a filter may read the context.
   void note(const ice_request& request, const ice_answer& answer);
   void clear();
   /// The reply's encapsulation, or null.

@@ -9,7 +9,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// A server's side of Ice's protocol 1.0. The source is the page "Protocol Messages" of Ice's manual.
+/// The server side of Ice's protocol 1.0. The source is the page "Protocol Messages" of Ice's manual.
 namespace muster::local_locator {
 
 inline constexpr std::size_t frame_header_bytes = 14;
@@ -45,10 +45,10 @@ struct ice_answer {
   }
 };
 
-/// Reads a header. Fails with `corrupt` unless it is Ice's, and the frame is within `frame_bytes_max`.
+/// Returns the frame size from a header. Fails with `corrupt` for an invalid header, or a size above `frame_bytes_max`.
 [[nodiscard]] result<std::size_t> size_of_frame(byte_view header);
-/// A heartbeat has no requests. Fails with `unavailable` if the client closes the connection, and with `corrupt` for
-/// all that a client must not send. Any whole frame is safe.
+/// Decodes the requests in a complete frame, which may be untrusted. A heartbeat has no requests. Fails with
+/// `unavailable` if the client closes the connection, and with `corrupt` for anything that a client must not send.
 [[nodiscard]] result<std::vector<ice_request>> read_requests(byte_view frame);
 void append_reply(bytes& out, const ice_request& request, const ice_answer& answer);
 

@@ -17,7 +17,7 @@ using error_code = boost::system::error_code;
 
 constexpr std::size_t ice_connections_max = 8192;
 constexpr std::size_t ice_read_bytes = 4096;
-/// A larger buffer is freed when its content has gone.
+/// A buffer above this size shrinks once its content has been processed.
 constexpr std::size_t kept_buffer_bytes_max = 2 * ice_read_bytes;
 /// A client beyond one of these limits loses its connection.
 constexpr std::size_t open_request_bytes_max = std::size_t{16} << 20U;
@@ -64,8 +64,8 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
     write();
   }
 
-  /// Returns false if no request is open.
-  bool beat() {
+  /// Sends a heartbeat. Returns false, and sends none, if no request is open.
+  bool send_heartbeat() {
     if (open_bytes_ == 0 || is_closing_) return false;
     catalog::append(unsent_, net::validate_message());
     write();
@@ -129,7 +129,7 @@ class ice_connection : public std::enable_shared_from_this<ice_connection> {
     input_.erase(input_.begin(), input_.end() - std::ssize(rest));
     if (has_taken_frame && input_.capacity() > kept_buffer_bytes_max) input_.shrink_to_fit();
     time_frame(has_taken_frame);
-    if (open_bytes_ != 0) port_.keep_beating();
+    if (open_bytes_ != 0) port_.schedule_heartbeats();
     count_bytes();
     return socket_.is_open();
   }
@@ -170,7 +170,7 @@ ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer
       take_{std::move(take)},
       budget_{std::make_shared<os::port_budget>(os::full_port_log{"Muster.Node.Locator.Endpoint", &log})},
       connections_max_{ice_connections_max} {
-  // The servers need files too.
+  // Leave file descriptors for the node's servers.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     connections_max_ = std::min<std::size_t>(connections_max_, files.rlim_max / 4);
   }
@@ -192,13 +192,13 @@ void ice_port::accept() {
   });
 }
 
-void ice_port::keep_beating() {
-  if (std::exchange(is_beating_, true)) return;
+void ice_port::schedule_heartbeats() {
+  if (std::exchange(is_heartbeat_scheduled_, true)) return;
   heartbeat_timer_.expires_after(std::chrono::milliseconds{500});
   heartbeat_timer_.async_wait([this](error_code) {
-    is_beating_ = false;
+    is_heartbeat_scheduled_ = false;
     for (const auto& connection : connections_) {
-      if (connection->beat()) keep_beating();
+      if (connection->send_heartbeat()) schedule_heartbeats();
     }
   });
 }

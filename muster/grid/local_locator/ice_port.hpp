@@ -18,13 +18,13 @@ class ice_connection;
 enum class caller_relation : std::uint8_t {
   own,
   foreign,
-  unknown,  ///< the server's process has ended, or the node knows none
+  unknown,  ///< the server's process has exited, or the node does not know its pid
 };
 
 /// The other end of a connection.
 struct ice_caller {
   boost::asio::ip::tcp::endpoint endpoint;
-  std::map<int, caller_relation> relations;  ///< by the process id of a server, as far as that has been examined
+  std::map<int, caller_relation> relations;  ///< cached results, by the server's pid
 };
 
 /// One request that awaits its answer. Only the port's thread may call `answer`.
@@ -55,7 +55,7 @@ class ice_port {
 
   void start() { accept(); }
   /// Asks all clients to close their connections. Ice then repeats their open requests on new ones, which wait in the
-  /// backlog of the result.
+  /// backlog of the returned listening socket.
   [[nodiscard]] os::file_descriptor close();
   [[nodiscard]] bool has_connections() const noexcept { return !connections_.empty(); }
 
@@ -63,13 +63,13 @@ class ice_port {
   friend class ice_connection;
 
   void accept();
-  /// A client closes a connection on which it has long heard nothing, but an activation may take longer.
-  void keep_beating();
+  /// Sends heartbeats while requests are open. An activation may take longer than a client's idle timeout.
+  void schedule_heartbeats();
 
   boost::asio::ip::tcp::acceptor acceptor_;
   boost::asio::steady_timer retry_timer_{acceptor_.get_executor()};
   boost::asio::steady_timer heartbeat_timer_{acceptor_.get_executor()};
-  bool is_beating_{false};
+  bool is_heartbeat_scheduled_{false};
   const std::function<void(const call_pointer&)> take_;
   const std::shared_ptr<os::port_budget> budget_;
   std::size_t connections_max_;

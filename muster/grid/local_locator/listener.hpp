@@ -8,8 +8,8 @@
 
 namespace muster::local_locator {
 
-/// Listens at `wanted`. If that port is taken, it chooses another, and prefers that one from then on, because running
-/// servers have it. `file` holds the choice.
+/// Listens at `wanted`. If that port is taken, it chooses another, and keeps using that one after a restart, because
+/// running servers are configured with it. `file` holds the choice.
 [[nodiscard]] result<boost::asio::ip::tcp::acceptor> listen(boost::asio::io_context& context,
                                                             const config::host_and_port& wanted,
                                                             const std::filesystem::path& file,

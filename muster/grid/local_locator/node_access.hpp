@@ -5,7 +5,8 @@
 
 namespace muster::local_locator {
 
-/// The way to the node's core. Any thread may call these. The callbacks run on the node's strand, and must not block.
+/// Gives the local locator access to the node's core. Any thread may call these. The callbacks run on the node's
+/// strand, and must not block.
 struct node_access {
   std::function<void(std::function<void(const grid_node::node&)>)> read;
   std::function<void(node_protocol::command, std::function<void(const result<void>&)>)> command;

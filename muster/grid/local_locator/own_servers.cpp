@@ -39,7 +39,7 @@ bool has_group(const std::vector<grid_node::own_server>& servers, std::string_vi
   });
 }
 
-/// The null proxy if no such adapter is active. One whose server fails its check is the last resort.
+/// The proxy of an active adapter with this id or group, or the null proxy. Prefers a server that passes its check.
 catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& servers, std::string_view id,
                                     locator::encoding version) {
   catalog::encoded_proxy found;
@@ -58,7 +58,8 @@ catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& se
 caller_relation relation_of(const os::local_connection& connection, int server_pid) {
   if (server_pid == 0) return caller_relation::unknown;
   if (os::belongs_to_server(connection, server_pid)) return caller_relation::own;
-  // This comes second, because a process that ends during the search is no longer the parent of its children.
+  // Check for an exit after the search: if the server exits during the search, its children no longer look like its
+  // own.
   const auto process = os::read_process(server_pid);
   return process && !process->has_ended ? caller_relation::foreign : caller_relation::unknown;
 }
@@ -137,7 +138,7 @@ void own_servers::check_caller(const call_pointer& call, const registration& wan
       return refuse(call, wanted,
                     fmt::format("under TLS, only the processes of server '{}' may register '{}'", server, wanted.id));
     }
-    // The program is faster than the news of its start, or of the end of the script that has started it.
+    // Retry shortly. The node has not yet seen the program start, or has not yet seen its wrapper script exit.
     slow_work_.post([=, this] {
       slow_work_.at(slow_work_.now() + std::chrono::milliseconds{2},
                     [=, this] { inbox_->post([=, this] { find_owner(call, wanted, [] {}); }); });
@@ -195,7 +196,8 @@ void own_servers::carry_out(const call_pointer& call, const registration& wanted
 
 void own_servers::refuse(const call_pointer& call, const registration& wanted, const std::string& reason,
                          const std::optional<ice_answer>& exception) {
-  // A server that is being removed takes back what the node has forgotten. And any user can call, so the log is spared.
+  // Do not log a failed deregistration, which is normal while a server is being removed. Limit the rate of the other
+  // log lines, because any local user can cause them.
   if (const auto now = slow_work_.now(); !wanted.proxy.is_null() && now >= next_log_at_) {
     next_log_at_ = now + std::chrono::milliseconds{100};
     log_.write(event{severity::warning, "registration_refused"}

@@ -17,12 +17,12 @@ namespace muster::local_locator {
 class own_servers {
  public:
   enum class search : std::uint8_t {
-    active_adapter,  ///< no group, because a filter may have excluded its member
+    active_adapter,  ///< does not match groups, because a filter may have excluded the local member
     active_member,
     with_activation,
   };
 
-  /// With `checks_callers`, only a server's own processes may register its adapters. `slow_work` finds that out.
+  /// With `checks_callers`, only a server's own processes may register its adapters. That check runs on `slow_work`.
   own_servers(node_access node, bool checks_callers, std::uint16_t port, std::shared_ptr<os::loop_inbox> inbox,
               os::strand& slow_work, event_log& log)
       : node_{std::move(node)},
@@ -32,10 +32,10 @@ class own_servers {
         slow_work_{slow_work},
         log_{log} {}
 
-  /// For `findAdapterById`. Calls `otherwise` unless a server of this node has the adapter, or is a member of the
+  /// Answers `findAdapterById`. Calls `otherwise` unless a server of this node has the adapter, or is a member of the
   /// group.
   void locate(const call_pointer& call, search how, const std::function<void()>& otherwise);
-  /// For the operations of `LocatorRegistry`. Calls `otherwise` if the registration is for a replica to decide.
+  /// Handles the operations of `LocatorRegistry`. Calls `otherwise` if a replica must handle the registration.
   void take_registration(const call_pointer& call, const std::function<void()>& otherwise);
 
  private:
@@ -60,7 +60,7 @@ class own_servers {
   const std::shared_ptr<os::loop_inbox> inbox_;
   os::strand& slow_work_;
   event_log& log_;
-  std::deque<caller_check> checks_;  ///< `slow_work_` has only the first
+  std::deque<caller_check> checks_;  ///< only the first one is running on `slow_work_`
   instant next_log_at_{};
 };
 

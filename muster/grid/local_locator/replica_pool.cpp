@@ -21,10 +21,10 @@ constexpr duration ping_delay = milliseconds{150};
 constexpr duration ping_answer_time = milliseconds{350};
 constexpr int ping_timeout_ms = 3000;
 constexpr duration registration_timeout = seconds{30};
-/// An old answer is worse than a late one, so a busy replica gets this long.
+/// How long a busy replica may be silent before the cache is used. A stale answer is worse than a late one.
 constexpr duration alone_delay = seconds{2};
 constexpr duration replica_wait_max = seconds{3};
-/// A node without a replica takes its stored plans after five seconds.
+/// Requests wait this long after the start, because a node without a replica uses its stored plans only after 5 s.
 constexpr duration start_wait_max = seconds{6};
 
 std::shared_ptr<Ice::ObjectPrx> without_tls(const std::shared_ptr<Ice::ObjectPrx>& registry) {
@@ -146,7 +146,7 @@ void replica_pool::send(const job_pointer& open, const replica_pointer& target) 
   const auto on_connected = [=, inbox = inbox_](const ice::peer_outcome& outcome) {
     if (!outcome) return on_refusal(outcome.error().attempts.front().cause);
     inbox->post([=] {
-      if (open->call->is_open()) invoke(*outcome->proxy, on_refusal);  // else the caller may have registered again
+      if (open->call->is_open()) invoke(*outcome->proxy, on_refusal);  // a late call could undo a newer one
     });
   };
   target->locator->getRegistryAsync(
@@ -171,7 +171,7 @@ void replica_pool::handle_failure(const job_pointer& open, const replica_pointer
   } catch (const Ice::UnknownLocalException& refusal) {
     open->call->answer(ice_answer::failure(refusal.unknown, reply_status::local_exception));
   } catch (const Ice::UnknownException& refusal) {
-    // A replica that stops or is overloaded answers so.
+    // A replica answers with this exception if it is stopping or overloaded.
     open->refusers.insert(target);
     open->refusal = ice_answer::failure(refusal.unknown);
   } catch (const Ice::MemoryLimitException&) {
@@ -199,7 +199,7 @@ void replica_pool::ping(const replica_pointer& target, instant now) {
   target->locator->ice_invocationTimeout(ping_timeout_ms)
       ->ice_pingAsync([finish] { finish(/*is_heard=*/true); },
                       [finish, connection](const std::exception_ptr&) {
-                        // The network may have dropped it silently. This also ends the requests that wait on it.
+                        // The connection may be half-open. Closing it also fails the requests that wait on it.
                         if (connection) connection->close(Ice::ConnectionClose::Forcefully);
                         finish(/*is_heard=*/false);
                       });

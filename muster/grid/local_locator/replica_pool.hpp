@@ -15,8 +15,9 @@ namespace muster::local_locator {
 
 /// Passes requests to the first replica that answers. Only the thread that runs the context may call it.
 ///
-/// A slow answer may be an activation, so a replica is judged by a ping, which it gets only while a request waits. If
-/// it misses that, its requests also go to the next replica, and the first answer counts.
+/// An answer may be slow because a server is starting, so the pool detects failures with pings. It pings a replica
+/// while a request waits for it. If the replica misses a ping, its requests also go to the next replica, and the first
+/// answer counts.
 class replica_pool {
  public:
   using locator_list = std::vector<std::shared_ptr<Ice::LocatorPrx>>;
@@ -24,15 +25,15 @@ class replica_pool {
     /// The locators of the replicas with which the node has sessions, the best first.
     std::function<locator_list()> replicas;
     std::function<void(const call_pointer&, const ice_answer&)> on_answer;
-    /// No replica answers. The first call comes when the pool finds that. The last one comes some seconds later, and
-    /// must lead to an answer.
+    /// Called when the pool finds that no replica answers. It is called again some seconds later with `is_last`, and
+    /// must then answer the call.
     std::function<void(const call_pointer&, bool is_last)> on_alone;
   };
 
   replica_pool(boost::asio::io_context& context, std::shared_ptr<os::loop_inbox> inbox, ports dependencies);
 
-  /// The request's target is `Locator`, `Query` or `LocatorRegistry`. The last is never called over TLS, which would
-  /// lend the node's certificate to the caller.
+  /// The request's target is `Locator`, `Query` or `LocatorRegistry`. `LocatorRegistry` is never called over TLS, which
+  /// would lend the node's certificate to the caller.
   void pass_on(const call_pointer& call);
 
  private:
@@ -47,7 +48,7 @@ class replica_pool {
   struct job {
     call_pointer call;
     std::set<replica_pointer> awaited{};
-    std::set<replica_pointer> refusers{};  ///< these have answered that they cannot help
+    std::set<replica_pointer> refusers{};  ///< the replicas that have rejected the request
     ice_answer refusal{};
     instant sent_at{};
     instant gives_up_at{instant_never};

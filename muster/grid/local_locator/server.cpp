@@ -22,7 +22,7 @@ namespace muster::local_locator {
 namespace {
 
 constexpr duration answers_save_interval = std::chrono::seconds{10};
-/// For a client to close its connection when it is asked to.
+/// How long a shutdown waits for the clients to close their connections.
 constexpr duration close_wait_max = std::chrono::milliseconds{250};
 
 /// `icegridadmin` tries to log in here when it cannot call the master.
@@ -36,7 +36,7 @@ bool is_for_adapter(const ice_request& request) {
   return request.target.name == "Locator" && request.operation == "findAdapterById";
 }
 
-/// The form in which the node's own objects are stored.
+/// Builds the request that serves as the cache key of a well-known object of this node.
 ice_request request_for(catalog::identity_view object) {
   ice_request request{.target = {"Locator", ""}, .operation = "findObjectById"};
   const auto start = locator::begin_encapsulation(request.params, locator::encoding::v1_1);
@@ -109,13 +109,13 @@ class threaded_server final : public server {
   }
 
  private:
-  /// What a node without a grid finds is that of a former one.
+  /// If the node belongs to no grid, the file is left over from a former grid, and is removed.
   [[nodiscard]] envelope::opened load(const os::state_file& file) const {
     if (database_.is_none()) file.remove();
     return file.load(log_).value_or(envelope::opened{});
   }
 
-  /// The answers are only a fallback, so a disk that refuses them is no reason to complain.
+  /// Ignores write errors, because the cached answers are only a fallback.
   void save(answer_table& table, const os::state_file& file) {
     if (table.has_changed()) slow_work_.post([&file, content = table.encode()] { (void)file.save(content); });
   }
@@ -167,7 +167,7 @@ class threaded_server final : public server {
     is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, pass_on) : pass_on();
   }
 
-  /// The answers of a former grid are worse than none.
+  /// Clears the cache when the grid's database changes, because answers from a former grid are worse than none.
   void follow(const uuid& database) {
     const auto former = std::exchange(database_, database);
     if (former != database && !former.is_none()) answers_.clear();
@@ -189,7 +189,7 @@ class threaded_server final : public server {
     return id.category == options_.instance_name && found != by_name.end() ? &found->second : nullptr;
   }
 
-  /// The name of the object of this locator for which the request asks, if any.
+  /// If the request asks for one of this locator's own objects, returns that object's name. Otherwise empty.
   [[nodiscard]] std::string_view own_object_for(const ice_request& request) const {
     const auto& name = request.target.name;
     if (name == "LocatorFinder" && request.operation == "getLocator") return "Locator";
@@ -256,10 +256,10 @@ class threaded_server final : public server {
   std::string proxy_;
   std::uint16_t port_number_{0};
   catalog::encoded_proxy own_proxy_;
-  uuid database_{options_.grid()->database};  ///< of `answers_`
+  uuid database_{options_.grid()->database};  ///< the database from which `answers_` came
   const os::state_file answers_file_{.path = options_.directory / "locator-answers",
                                      .database = [this] { return options_.grid()->database; }};
-  /// It names no database, because the node's servers may keep their objects in a new grid.
+  /// This file is not tied to a database, because the node's servers may keep their objects in a new grid.
   const os::state_file objects_file_{options_.directory / "locator-objects"};
   answer_table answers_;
   answer_table own_objects_;

@@ -142,7 +142,7 @@ usable_members ordered_members_of(const catalog::replica_group& group, const act
                                   round_robin_counters* counters, prng& random) {
   auto members = usable_members_of(group, activity, requested);
   order_by_policy(members.preferred, group, activity, counters, random);
-  // A request takes one turn, in the list that it tries first.
+  // A request advances the round robin only once, in the list that it tries first.
   order_by_policy(members.last_resort, group, activity, members.preferred.empty() ? counters : nullptr, random);
   return members;
 }

@@ -56,7 +56,7 @@ void apply_preference(Members& members, const member_preference& preference) {
                                        encoding requested, round_robin_counters* counters, prng& random,
                                        const member_preference& preference);
 
-/// The ids of all those members, in that order.
+/// The ids of all members that `select_members` would consider, in the order of the policy.
 [[nodiscard]] std::vector<std::string> order_members(const catalog::replica_group& group, const activity& activity,
                                                      encoding requested, round_robin_counters& counters, prng& random);
 

@@ -26,7 +26,7 @@ namespace muster::locator {
 [[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria,
                                                                  prng& random);
 
-/// The same choice among these proxies.
+/// Like `find_object_of_type_on_least_loaded_node`, but chooses among `proxies`.
 [[nodiscard]] byte_view pick_on_least_loaded_node(const view& current, std::span<const byte_view> proxies,
                                                   load_sample sample, prng& random);
 
@@ -37,7 +37,8 @@ inline constexpr std::size_t ordered_objects_max = 10'000;
 /// `Admin::getObjectInfosByType` (see `list_objects_of_type` in listing.hpp).
 [[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type);
 
-/// The proxy itself, or the registered proxy if it is that of a well-known object. Its `adapter_id` may name a group.
+/// Resolves a well-known proxy to its registered proxy, and returns any other proxy unchanged. The result's
+/// `adapter_id` may name a group.
 [[nodiscard]] catalog::proxy_view with_adapter_id(const view& current, const catalog::proxy_view& proxy);
 
 /// For the proxy of a replicated object: one indirect proxy for each member of its replica group, with the member's

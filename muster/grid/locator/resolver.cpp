@@ -69,7 +69,7 @@ struct dynamic_member {
   [[nodiscard]] std::string_view id() const noexcept { return adapter->id(); }
 };
 
-// Leaves out the members that the master has found dead, unless all are: the fault may then be the master's.
+// Leaves out the members that fail the master's check. If all fail, keeps all, because the master may be at fault.
 boost::container::small_vector<dynamic_member, 32> dynamic_members_of(const view& current,
                                                                       const catalog::replica_group& group) {
   boost::container::small_vector<dynamic_member, 32> members;

@@ -29,7 +29,8 @@ struct locate_result {
   /// proxy if the status is `unavailable`, and empty if the status is `unknown`.
   byte_view proxy;
   bool is_group{false};  ///< the requested id names a replica group
-  /// If these are not empty, the request should wait for them and then ask again. The rest is the answer without that.
+  /// If not empty, the request should wait for these adapters and then ask again. The other fields hold the answer for
+  /// a request that does not wait.
   activation_candidates to_activate{};
 
   [[nodiscard]] bool should_wait() const noexcept { return !to_activate.adapters.empty(); }
@@ -67,7 +68,7 @@ class resolver {
 
   /// The id of the filter that applies if `id` is a replica group. It is empty for a dynamic group.
   [[nodiscard]] static std::optional<std::string_view> filter_of(const view& current, std::string_view id) noexcept;
-  /// The input of such a filter: the members that may answer, in the order of the policy.
+  /// The input of a group's filter: the members that may answer, in the order of the policy.
   [[nodiscard]] std::vector<std::string> list_members(const view& current, std::string_view group, encoding requested,
                                                       prng& random);
 

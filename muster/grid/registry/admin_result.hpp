@@ -54,7 +54,7 @@ using admin_answer = std::function<void(const admin_result<T>&)>;
   return tl::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
 }
 
-/// For starting or stopping a server: it is no failure if the server is in the wanted state already.
+/// Wraps the `answer` of a start or a stop, so that it succeeds if the server is already in the wanted state.
 [[nodiscard]] inline admin_answer<void> accepting_conflict(admin_answer<void> answer) {
   return [answer = std::move(answer)](const admin_result<void>& outcome) {
     outcome || outcome.error().cause.code == errc::conflict ? answer({}) : answer(outcome);

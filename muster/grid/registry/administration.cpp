@@ -82,7 +82,7 @@ void administration::promote_replica(const requester& caller, const std::string&
                                                       "master's; add it to Muster.Registry.MasterNames on each",
                                                       name)}));
   }
-  // It would begin a later term, and so replace the grid's data with its own once it has a new certificate.
+  // A revoked replica would begin a later term. Once it had a new certificate, its data would replace the grid's.
   if (!force && ports_.service.trust().is_refused()) {
     return answer(
         refuse({errc::conflict,

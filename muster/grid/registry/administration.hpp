@@ -31,7 +31,7 @@ enum class process_kind : std::uint8_t { server, node, replica };
 struct process_name {
   process_kind kind{};
   std::string name;
-  std::string node{};  ///< for the files of a server that is no longer deployed: where it has run
+  std::string node{};  ///< the server's former node, for reading the files of a server that is no longer deployed
 };
 
 /// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
@@ -74,7 +74,7 @@ class administration : public std::enable_shared_from_this<administration> {
   // --- Tokens ---
 
   void add_token(const requester& caller, catalog::access_token token, done answer);
-  /// With `Muster.Registry.FirstTokenFile`, it refuses to remove the last token, or the last one of an administrator.
+  /// With `Muster.Registry.FirstTokenFile`, refuses to remove the only token, or the last token with the right `admin`.
   void remove_token(const requester& caller, const std::string& name, const done& answer);
 
   // --- Applications ---
@@ -118,7 +118,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
   /// Answers when the server is active.
   void start_server(const requester& caller, const std::string& id, done answer) const;
-  /// Answers when the process has ended.
+  /// Answers when the process has exited.
   void stop_server(const requester& caller, const std::string& id, done answer) const;
   /// Takes one step of a rolling restart, for a caller that drives the restart itself. Refuses a disabled server,
   /// and the last available instance of a service unless the policy `allows_down_nodes`.
@@ -138,8 +138,8 @@ class administration : public std::enable_shared_from_this<administration> {
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
-  /// Answers when the node has withdrawn its adapters, or offers them again. Unless `is_forced`, it refuses to take the
-  /// last member that can serve from a replica group or a deployed service.
+  /// Answers when the node has withdrawn its adapters, or offers them again. Unless `is_forced`, refuses to drain the
+  /// last available instance of a replica group or a deployed service.
   void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                   const done& answer);
 
@@ -186,7 +186,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void change_application(const requester& caller, const std::string& name, catalog::change change,
                           const update_policy& policy, done answer);
   void enqueue(application_request request);
-  /// Wraps `answer` as `update_policy::waits` says. Call it before the change.
+  /// If `policy.waits`, wraps `answer` so that it waits until the servers are healthy. Call it before the change.
   [[nodiscard]] done with_wait(const std::string& name, const update_policy& policy, done answer) const;
   // These two run on the strand.
   void begin_change(const application_request& request);
@@ -211,7 +211,7 @@ class administration : public std::enable_shared_from_this<administration> {
   const config::registry_settings& settings_;
   const ports ports_;
   change_queue queue_;           ///< belongs to the strand
-  change_queue token_removals_;  ///< likewise
+  change_queue token_removals_;  ///< belongs to the strand
   rollout_keeper rollouts_{*this, ports_.service};
   disruption_guard disruptions_{ports_.service, rollouts_};
 };

@@ -44,7 +44,8 @@ bool is_only_kept(const published_state& state, const std::string& name) {
   return false;
 }
 
-/// Nodes stop their kept servers as soon as the application is added without them.
+/// Fails if adding the application would cause an outage. Nodes may keep running servers that the database lacks, and
+/// they stop those servers as soon as the application is added without them.
 result<void> check_spares_kept_servers(const published_state& state, const IceGrid::ApplicationDescriptor& added) {
   if (!is_only_kept(state, added.name)) return {};
   const auto contents = descriptor::expand_application(added);
@@ -106,7 +107,8 @@ admin_result<void> verdict_of(const std::string& application, const deployment::
   return tl::unexpected{admin_error{.cause = {errc::conflict, std::move(reason)}, .is_stored = true}};
 }
 
-/// The changed servers that should run. If none has changed, or any may have restarted, it takes all that should.
+/// Returns the changed servers that should run. If no server has changed, or the policy allows any server to restart,
+/// returns all servers that should run.
 std::vector<std::string> servers_to_await(const published_state& before, const published_state& after,
                                           const std::string& name, const update_policy& policy) {
   const auto* application = after.view.state.find_application(name);
@@ -265,7 +267,7 @@ void administration::begin_change(const application_request& request) {
     request.answer(refuse_access(allowed.error()));
     return queue_.finish();
   }
-  // The nodes learn of a change from the committed state, which does not say how it was asked for.
+  // The nodes learn of a change from the committed state, which lacks the update policy, so pass that separately.
   const bool has_style = request.kind == change_queue::kind::exclusive;
   if (has_style) {
     ports_.service.nodes().set_update_style({.application = request.application,

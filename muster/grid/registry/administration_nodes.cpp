@@ -152,7 +152,7 @@ void administration::take_restart_steps(const requester& caller, const std::stri
     });
   };
   const auto* deployed = state->view.state.find_server(id);
-  if (deployed == nullptr) return stop();  // which says so
+  if (deployed == nullptr) return stop();  // `stop_server` reports the unknown server
   check_next_start(ports_.service, deployed->entry,
                    unless_failed([=] { withdraw(self->ports_.service, id, policy.rolling_delay.value(), stop); }));
 }
@@ -231,7 +231,7 @@ void administration::drain_node(const requester& caller, const std::string& name
   if (!state->nodes.nodes.find(name)->condition) {
     return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
   }
-  // A resume takes the same way through the strand, so that it cannot overtake a drain.
+  // A resume goes through the strand too, so that it cannot overtake a drain.
   post(answer, [=, this] {
     if (command.is_drained) return begin_drain(caller, name, command, is_forced, answer);
     command_node(name, command, with_audit({caller, "resume_node", name}, answer));
@@ -257,7 +257,7 @@ void administration::begin_drain(const requester& caller, const std::string& nam
   const auto conclude = [&replica = ports_.service, name, release, answer](const admin_result<void>& outcome) {
     replica.sessions().strand().post([&replica, name, release, outcome] {
       if (outcome) return release(outcome);
-      // A drain that has timed out on a hanging disk still takes effect when that disk returns.
+      // A drain that has timed out on a hanging disk still takes effect when the disk recovers.
       const auto has_working_disk = [&replica, name] { return !has_failing_disk(*replica.current(), name); };
       replica.nodes().waiters().add(has_working_disk, instant_never, release);
     });

@@ -31,7 +31,7 @@ void administration::remove_token(const requester& caller, const std::string& na
     ports_.service.sessions().strand().post([this] { token_removals_.finish(); });
   };
   const auto begin = [this, caller, name, finish] {
-    // Without any token, the master would store that of the file again, which may be the one that is revoked.
+    // Without any token, the master would store the token from the file again, which may be the one being removed.
     if (!settings_.access.first_token_file.empty() &&
         is_last_of_administrators(ports_.service.current()->view.state.tokens(), name)) {
       return finish(fail(errc::conflict,

@@ -20,12 +20,13 @@ namespace muster::registry {
 /// An HTTP request that an agent has passed on. Any thread may use it.
 struct agent_call {
   agents::http_call request;
-  /// Takes events, and then one last answer. It does not block.
+  /// Call it with each event of a stream, and then with one final answer. It does not block.
   std::function<void(agents::http_answer)> answer;
   std::shared_ptr<const std::atomic<bool>> is_open;  ///< false once the agent no longer awaits the answer
 };
 
-/// Drives the `agents::hub`. It belongs to the replica's strand.
+/// Serves the agents that are connected to this replica, by driving the `agents::hub`. It belongs to the replica's
+/// strand.
 class agent_registry {
  public:
   struct ports {
@@ -41,7 +42,7 @@ class agent_registry {
                  std::vector<std::string> arbiter_endpoints, duration session_timeout, kept_file file,
                  const ports& dependencies);
 
-  /// Call it before the replica starts. `take` must not block.
+  /// Sets the handler of the agents' HTTP requests. Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
   /// See `hub::handle_serving`.
@@ -51,7 +52,7 @@ class agent_registry {
   void handle_session(const agents::session_event& happened) { hub_.handle_session(happened, ports_.strand.now()); }
   /// Publishes what the agents have reported in this turn.
   void publish();
-  /// Sends the agents what the published state has changed.
+  /// Sends the changes of the published state to the agents.
   void serve();
 
   [[nodiscard]] roster_keeper& roster() noexcept { return roster_; }
@@ -66,12 +67,12 @@ class agent_registry {
   void cancel_calls(agents::link_id link, std::uint64_t id);
 
   const ports ports_;
-  /// When nodes give up the sessions that they had before this machine's boot, at which the strand's clock begins.
+  /// The time by which nodes have dropped their sessions from before this machine's boot. The clock starts at the boot.
   const instant old_sessions_end_;
   agents::hub hub_;
   roster_keeper roster_;
   agents::grid_facts facts_;
-  // `facts_` follows from these.
+  // The inputs from which `facts_` was last computed.
   catalog::token_map tokens_;
   std::shared_ptr<const replica_list> replicas_;
   std::string master_name_;

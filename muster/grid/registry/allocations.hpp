@@ -34,7 +34,7 @@ class allocations {
   };
   using allocate_done = std::function<void(const result<bytes>& proxy)>;
   using release_done = std::function<void(const result<void>&)>;
-  /// The handler keeps a copy of `effects` until it has done its part. A caller may be waiting for that.
+  /// The handler keeps a copy of `effects` until its work is done. `await_change` waits until all copies are gone.
   using change_handler = std::function<void(const std::shared_ptr<void>& effects)>;
 
   allocations(ports dependencies, std::uint64_t seed)
@@ -48,8 +48,8 @@ class allocations {
   void release(session::session_id holder, Ice::Identity id, release_done done);
   /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
   void stop();
-  /// Calls `done` when the effects of a session's end hold: its servers with `activation="session"` have stopped, and
-  /// each `change_handler` is done.
+  /// Calls `done` when the cleanup after a session is complete: its servers with `activation="session"` have stopped,
+  /// and each `change_handler` is done.
   void await_end(session::session_id id, const std::function<void()>& done);
 
   // The rest is for callers on the strand.
@@ -87,7 +87,7 @@ class allocations {
   };
 
   struct pending_change {
-    replication::serial after;  ///< the effects belong to the changes between these two
+    replication::serial after;  ///< the effects belong to the serials in the range (`after`, `up_to`]
     replication::serial up_to;
     std::weak_ptr<pending_effects> effects;
   };

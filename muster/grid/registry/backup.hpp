@@ -18,7 +18,8 @@ struct backup {
   trust::revocations revoked{};
 };
 
-/// Without `may_be_stale` it fails unless the replica proves to be the master. `done` runs on the replica's strand.
+/// Takes a snapshot of the replica's data. Without `may_be_stale`, fails unless a barrier confirms that the replica is
+/// the master. `done` runs on the replica's strand.
 void take_backup(service& replica, bool may_be_stale, const std::function<void(result<backup>)>& done);
 
 /// The rows of a state as one stream of bytes, which can be cut anywhere. A row is its table, key and value. The stream

@@ -10,23 +10,23 @@
 
 namespace muster::registry {
 
-/// Knows which servers the operations of this replica are about to stop, and asks `rollout::find_outages` for them. It
-/// belongs to the strand.
+/// Keeps concurrent drains, restarts and rollouts from stopping the last instance of a service. It tracks the servers
+/// that they are about to stop, and passes those to `rollout::find_outages`. It belongs to the strand.
 ///
-/// A node's reports come too late to decide on. If two drains arrive together, both nodes still report their instances
-/// as available when the second drain is checked. So an operation reserves its servers in the task that checks it, and
-/// releases them when the node has reported the effect.
+/// The nodes' reports arrive too late for this check. If two drains arrive together, both nodes still report their
+/// instances as available when the second drain is checked. So an operation reserves its servers in the same task that
+/// checks it, and releases them when the node has reported the effect.
 class disruption_guard {
  public:
   using reservation = std::uint64_t;
 
   disruption_guard(const service& replica, const rollout_keeper& rollouts) : replica_{replica}, rollouts_{rollouts} {}
 
-  /// The stops of the rollout that is `asking` do not count against it.
+  /// Returns the outages that `wanted` would cause. Ignores the pending stops of the rollout that is `asking`.
   [[nodiscard]] std::vector<rollout::outage> outages(const rollout::disruption& wanted,
                                                      const rollout_driver* asking = nullptr) const;
 
-  /// For an operation that is not a rollout. The stops of a rollout follow from its state.
+  /// Reserves the servers that an operation will stop. A rollout needs no reservation, because its state shows them.
   [[nodiscard]] reservation reserve(rollout::disruption wanted, std::string drained_node = {});
   [[nodiscard]] bool is_draining(const std::string& node) const;
   void release(reservation held) { reserved_.erase(held); }

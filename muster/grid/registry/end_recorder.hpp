@@ -11,11 +11,11 @@
 
 namespace muster::registry {
 
-/// Records the unplanned ends of servers as events. A server may have a few events in a row, and then one in ten
-/// minutes, which counts the ends since the last. It belongs to the strand.
+/// Records unexpected exits of servers in the audit trail. After a burst of a few events, a server is limited to one
+/// event every ten minutes, which counts the exits since the previous event. It belongs to the strand.
 class end_recorder {
  public:
-  /// Ends from before `started_ms` are left to the replica's previous process.
+  /// Ignores exits before `started_ms`, because the replica's previous process was responsible for them.
   end_recorder(audit_trail& audit, std::int64_t started_ms) : audit_{audit}, started_ms_{started_ms} {}
 
   void turn(const deployment::reported_server_map& reported, const catalog::state& stored, instant now);
@@ -26,7 +26,7 @@ class end_recorder {
     std::string node{};
     node_protocol::unplanned_ends seen{};
     std::uint32_t unrecorded{0};
-    instant allowed_at{instant::min()};  ///< of its next event
+    instant allowed_at{instant::min()};  ///< the earliest time of the server's next event
   };
 
   void note(const deployment::reported_server& server, bool was_reported);
@@ -36,7 +36,7 @@ class end_recorder {
   const std::int64_t started_ms_;
   deployment::reported_server_map reported_;
   std::map<std::string, server_ends> servers_;
-  std::set<std::pair<instant, std::string>> due_;  ///< the servers with unrecorded ends
+  std::set<std::pair<instant, std::string>> due_;  ///< the servers with unrecorded exits
 };
 
 }  // namespace muster::registry

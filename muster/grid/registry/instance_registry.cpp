@@ -7,7 +7,8 @@
 namespace muster::registry {
 namespace {
 
-/// A caller on the master's loopback stands for the master's machine, which others reach as they reach the master.
+/// Returns the address at which other machines reach the caller. A caller on loopback runs on the master's machine, so
+/// it gets the master's published address.
 std::string public_address_of(const requester& caller, const replica_endpoints& master) {
   auto host = caller.host();
   if (host != "127.0.0.1" && host != "::1") return host.substr(0, host.find('%'));
@@ -63,7 +64,7 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   }
   record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
   if (auto valid = check_rules(record); !valid) return valid;
-  // A deployment that overtakes this change is no danger: the view then excludes the instance.
+  // A deployment may claim the name before this change is committed. That is safe: the view then excludes the instance.
   if (auto is_free = ports_.publisher.current()->services.claims.check(record); !is_free) return is_free;
   for (auto& check : record.checks) {
     if (auto admitted = admit(caller, check.definition); !admitted) return admitted;
@@ -99,7 +100,7 @@ result<void> instance_registry::admit(const requester& caller, catalog::check_de
   if (!target) return {};
   if (ports_.prober == nullptr) return fail(errc::unsupported, "this replica runs no checks; use a TTL");
   const auto own = ports_.prober->own_machine();
-  // A host name is judged at each run, by the addresses that it has then.
+  // A host name is not checked here. Its addresses are checked each time the check runs.
   const auto address = config::parse_ip_address(target->host);
   const auto state = ports_.publisher.current();
   check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);

@@ -14,8 +14,8 @@
 
 namespace muster::registry {
 
-/// Takes the callers' edits of registered instances, and drives the `services::monitor`. Any thread may call `edit`;
-/// the rest belongs to the strand.
+/// Validates and proposes changes of registered instances, and drives the `services::monitor`, which tracks their
+/// health. Any thread may call `edit`; the rest belongs to the strand.
 class instance_registry {
  public:
   struct ports {
@@ -38,7 +38,7 @@ class instance_registry {
   /// no changes.
   void edit(const requester& caller, catalog::service_edit wanted, const edit_done& done);
 
-  /// Call the first before a turn's commit, and the second after it.
+  /// In each turn, call `tick` before the commit, and `follow_state` after it.
   void tick(instant now);
   void follow_state();
   [[nodiscard]] const services::monitor& monitor() const noexcept { return monitor_; }
@@ -48,7 +48,8 @@ class instance_registry {
   [[nodiscard]] result<void> admit(const requester& caller, catalog::check_definition& check) const;
   [[nodiscard]] result<void> admit_external(catalog::service_edit& wanted) const;
   void propose(const requester& caller, services::proposal proposed, edit_done done);
-  /// Gives an answer that rests on the published state, once that has proved acknowledged and current.
+  /// Delivers an answer that depends on the published state, once a barrier shows that this state is acknowledged and
+  /// current.
   void answer_after_barrier(result<void> answer, const edit_done& done) const;
   [[nodiscard]] bool is_unsure_about(const catalog::service_edit& edit) const;
   void perform_effects();

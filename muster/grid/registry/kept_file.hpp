@@ -7,7 +7,7 @@
 
 namespace muster::registry {
 
-/// A small file beside the database, in which something outlasts the process.
+/// A small state file beside the database, for data that must survive a restart.
 struct kept_file {
   bytes content{};  ///< as it was found at the start
   std::function<result<void>(const bytes&)> save{[](const bytes&) { return result<void>{}; }};

@@ -86,7 +86,7 @@ void loopback_checks::run_for_master(const std::string& check_id, const node_pro
 }
 
 void loopback_checks::run_here(services::probe wanted, const probe_done& done) {
-  wanted.check.origin.machine = prober_->own_machine()->name;  // it may have been renamed
+  wanted.check.origin.machine = prober_->own_machine()->name;  // the machine may have been renamed
   prober_->run(wanted, done);
 }
 

@@ -15,7 +15,7 @@
 
 namespace muster::registry {
 
-/// Keeps the replica's `trust::machine_book`, and makes an event of each machine that joins, comes back from another
+/// Keeps the replica's `trust::machine_book`, and records an event for each machine that joins, comes back from another
 /// address, or begins to run programs. It belongs to the replica's strand.
 class machine_keeper {
  public:
@@ -32,7 +32,7 @@ class machine_keeper {
   void handle_replica(const std::string& name, const trust::peer& origin);
   /// Call it in each turn, and at `next_deadline`.
   void follow(const published_state& state, instant now);
-  /// `follow` calls it at most once a second.
+  /// Writes the book to disk if it has changed. `follow` calls it at most once a second.
   void save();
 
   [[nodiscard]] const trust::machine_book& book() const noexcept { return book_; }
@@ -49,8 +49,8 @@ class machine_keeper {
   const ports ports_;
   trust::machine_book book_;
   const std::function<result<void>(const bytes&)> save_;
-  catalog::state stored_;                         ///< as `follow` has last seen it
-  std::shared_ptr<const replica_list> replicas_;  ///< likewise
+  catalog::state stored_;                         ///< as of the last `follow`
+  std::shared_ptr<const replica_list> replicas_;  ///< as of the last `follow`
   std::set<std::string> forgotten_;               ///< the agents that those replicas have listed as forgotten
   bool is_saved_{true};
   instant next_save_at_{};

@@ -10,7 +10,7 @@
 namespace muster::registry {
 namespace {
 
-/// Null if the change deploys nothing, or will be refused.
+/// The application's descriptor after the change. Null if the change deploys nothing, or will be refused.
 std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor_after(const catalog::change& change,
                                                                        const catalog::state& current) {
   if (const auto* added = std::get_if<catalog::add_application>(&change)) return added->descriptor;

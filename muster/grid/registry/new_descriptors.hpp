@@ -9,11 +9,11 @@
 
 namespace muster::registry {
 
-/// Whether the change deploys a server that a replica before 0.3 takes for invalid. Without a master, a node would then
+/// Whether the change deploys a server that a replica before 0.3 considers invalid. Without a master, a node would then
 /// stop that server. This expands the descriptor, which may take long.
 [[nodiscard]] bool deploys_what_0_2_refuses(const catalog::change& change, const catalog::state& current);
 
-/// The nodes of the servers that the change deploys with this feature. It expands the descriptor too.
+/// Returns the nodes on which the change deploys a server that uses `feature`. This also expands the descriptor.
 [[nodiscard]] std::set<std::string> nodes_that_need(const deployment::server_feature& feature,
                                                     const catalog::change& change, const catalog::state& current);
 

@@ -43,8 +43,8 @@ class node_registry {
   using session_observer = std::function<void(const node_protocol::session_event&)>;
   using news_observer = std::function<void(const deployment::node_news&)>;
 
-  /// `publish` is called on the strand with each new state of the nodes and their servers, `for_agents` with what
-  /// concerns agents, and `on_news` with what nodes say about themselves.
+  /// The callbacks run on the strand. `publish` gets each new state of the nodes and their servers, `for_agents` gets
+  /// the events of agents' sessions, and `on_news` gets the nodes' reports about themselves.
   node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics, deployment::options options,
                 grid_state_observer publish, session_observer for_agents, news_observer on_news);
   node_registry(const node_registry&) = delete;
@@ -69,7 +69,7 @@ class node_registry {
   /// configuration (`server_plan`) before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
-  /// The nodes disable these servers when they get them.
+  /// Names the servers that an import has disabled. Their nodes disable them on installation.
   void set_disabled_by_import(std::vector<std::string> servers);
   /// Applies to the changes that are proposed from now until the next call. Only `style.application` may change.
   void set_update_style(deployment::update_style style);
@@ -82,8 +82,8 @@ class node_registry {
   /// (`failure_origin::replica`).
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
-  // `registry::service` calls these on the strand.
-  /// For those who wait for what the nodes report.
+  // `registry::service` calls the following functions on the strand.
+  // The callers that wait for a condition of the nodes' reports.
   [[nodiscard]] state_waiters& waiters() noexcept { return waiters_; }
   /// Passes the replica's state to the `node_tracker`, which implements the protocol with the nodes. Then sends the
   /// messages and runs the callbacks that have become due since the previous `turn`.
@@ -92,7 +92,7 @@ class node_registry {
   /// If enabled, the state of the nodes is published after each message from a node, so that observers miss no
   /// intermediate state. Otherwise it is published at most once per `turn`.
   void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
-  /// Only where the grid has roles. The nodes get them in the next turn.
+  /// Sends the revocations to the nodes in the next turn. Call it only if the grid's certificates have roles.
   void set_revocations(const trust::revocations& list);
   /// A link that has closed is ignored.
   void send_to_agent(node_protocol::link_id link, const node_protocol::to_node& data) { transport_->send(link, data); }
@@ -120,7 +120,7 @@ class node_registry {
   state_waiters waiters_;
   std::uint64_t last_ticket_{0};  ///< a ticket is the id of a request; the tracker's answer carries it
   bool publishes_steps_{false};
-  bool was_term_replicated_{false};  ///< the published state does not show it
+  bool was_term_replicated_{false};  ///< tracked here, because the published state lacks it
 };
 
 }  // namespace muster::registry

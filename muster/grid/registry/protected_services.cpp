@@ -17,7 +17,7 @@ const deployment::reported_server* report_of(const published_state& state, const
   return (is_deployed ? state.nodes.servers : state.nodes.leaving_servers).find(id);
 }
 
-/// Combines what a service or a group makes of a server with the latest report of that server's node.
+/// Combines `judged`, the server's availability in its service or group, with the latest report of its node.
 rollout::instance instance_for(const published_state& state, const std::string& id, const std::string& node,
                                instance_state judged) {
   const auto unavailable = [&](std::string reason) {
@@ -79,7 +79,7 @@ rollout::protected_service to_protected(const published_state& state, const serv
   for (const auto& entry : deployed.instances) {
     const auto& one = entry.value;
     const auto judged = availability_of(one.verdict);
-    // While the instance is withdrawn or idle, its verdict hides that of its host.
+    // The verdict of a withdrawn or idle instance does not show its host's checks, so look at those separately.
     const auto* host_check = one.host ? catalog::worst_of(one.host->checks) : nullptr;
     auto& added =
         out.instances.emplace_back(one.server.empty() ? rollout::instance{.state = judged, .reason = "fails its check"}

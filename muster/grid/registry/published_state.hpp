@@ -19,16 +19,17 @@
 
 namespace muster::registry {
 
-/// What has happened to a replica's database, besides its changes.
+/// Facts about the origin of a replica's database, such as a restore or a forced promotion.
 struct database_past {
   /// The number of the last term that was begun by force or on a copy, and so may lack acknowledged changes.
   std::uint64_t last_forced_term{0};
   bool is_lost{false};           ///< see `replication::durable_meta::lost`
   bool is_just_restored{false};  ///< see `replica::is_just_restored`
-  bool awaits_role{false};       ///< it was restored, and has since been neither a master's nor caught up with one
-  bool awaits_founding{false};   ///< see `replica::awaits_founding`
-  /// Since this process started, it has neither begun a term nor served together with another replica. With an arbiter,
-  /// each master begins a term.
+  /// The database was restored, and its replica has since neither become the master nor caught up with one.
+  bool awaits_role{false};
+  bool awaits_founding{false};  ///< see `replica::awaits_founding`
+  /// Since this process started, the replica has neither begun a term nor served together with another replica. With an
+  /// arbiter, each master begins a term.
   bool is_unconfirmed{false};
 };
 
@@ -52,7 +53,7 @@ struct published_state {
   std::shared_ptr<const locator::view> view_with_kept;  ///< null unless there are `services::kept_programs`
   deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
-  /// This replica and those that it remembers. Never null while it accepts changes.
+  /// This replica and the other replicas that it remembers. Never null while `accepts_changes` is true.
   std::shared_ptr<const std::vector<node_protocol::member>> members;
   replication::role role{replication::role::slave};
   /// True once this replica has a copy of the data and has finished starting up. Until then it must not answer locate
@@ -80,14 +81,14 @@ struct published_state {
   std::string trouble;
   problems::problem_map problems;
   services::view services;
-  /// False for the seconds after the start in which nodes are still awaited. An answer would then make a proxy drop
-  /// healthy servers.
+  /// False during the first seconds after the start, while nodes are still expected to connect. An incomplete answer
+  /// would make a load balancer drop healthy servers.
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
   bool is_stalled{false};                                  ///< see `publisher::show_stall`
-  bool is_moving{false};                                   ///< from IceGrid
+  bool is_moving{false};                                   ///< a migration from IceGrid is in progress
 
-  /// It is stalled, and another master has taken over.
+  /// Whether this replica is stalled, and another master has taken over.
   [[nodiscard]] bool is_stuck() const noexcept {
     return is_stalled && role == replication::role::slave && phase == replication::phase::stepped_down;
   }
@@ -97,7 +98,7 @@ struct published_state {
     return accepts_changes && past.is_unconfirmed && members->size() > 1;
   }
 
-  /// What clients find. Administrators see only `view`.
+  /// The view for clients, which includes the `services::kept_programs`. Administrators see only `view`.
   [[nodiscard]] const locator::view& client_view() const noexcept { return view_with_kept ? *view_with_kept : view; }
 
   /// Whether a change can be made here now, or be passed on to a master that can make it.
@@ -110,13 +111,13 @@ struct published_state {
   /// Fails with `incompatible` if the master has announced a version before `needed`. Succeeds if there is no master.
   [[nodiscard]] result<void> check_master_runs(catalog::release needed) const;
 
-  /// As the argument of a client, `Master` means the current master.
+  /// Resolves a replica name from a client. The name `Master` is an alias of the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {
     return name == config::master_replica_name && !master_name.empty() ? master_name : name;
   }
 
-  /// Who has begun or resumed the application's rollout, if the master drives one. A master of 0.2.0 gives an empty
-  /// name.
+  /// The user who has begun or resumed the application's rollout, if the master drives one. A master of 0.2.0 gives an
+  /// empty name.
   [[nodiscard]] std::optional<std::string> user_of_running_rollout(const catalog::application& application) const {
     const auto* master = replicas->find(master_name);
     if (!application.rollout || master == nullptr) return std::nullopt;

@@ -10,7 +10,7 @@
 namespace muster::registry {
 namespace {
 
-/// The service `consul`, by the replicas' names.
+/// The instances of the built-in service `consul`, by replica name.
 std::map<std::string, service_instance> instances_of(const replica_list& list) {
   std::map<std::string, service_instance> out;
   for (const auto& replica : list.replicas) {
@@ -22,7 +22,8 @@ std::map<std::string, service_instance> instances_of(const replica_list& list) {
   return out;
 }
 
-/// `icegridadmin` logs in where it has asked if that replica calls itself `Registry`, wherever the locator leads.
+/// A master that knows of a better replica must not call itself `Registry`. If it did, `icegridadmin` would log in
+/// there, regardless of where the locator points.
 bool is_shown_as_master(const replication::replica& replica) {
   return replica.own_role() == replication::role::master && !replica.better_replica();
 }
@@ -51,12 +52,12 @@ publisher::publisher(std::string instance_name, replica_endpoints endpoints, con
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
   const auto& known_replicas = driver_.replica().known_replicas();
-  // The last master is not stored. Unless the role was handed over, it had this name.
+  // The name of the last master is not stored. Assume the default name, which is right unless there was a promotion.
   if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
   }
-  // But only a master announces slaves, and the list has the latest announcement last.
+  // Refine that guess: only a master announces slaves, and the latest announcement comes last in the list.
   for (const auto& known : known_replicas) {
     const bool was_master = !decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{}).slaves.empty();
     if (was_master && driver_.replica().meta().last_role == replication::role::slave) last_master_name_ = known.name;
@@ -105,7 +106,7 @@ void publisher::republish() {
       !last || (last->past.is_unconfirmed && last->term == state->term && replicas_->replicas.size() <= 1);
   state->trouble = replica.trouble();
   state->problems = tracker_.current();
-  // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
+  // Unlike the problems, the services are updated immediately, so that a caller can read its own registration.
   if (state->is_serving) update_services(*state);
   state->services = services_.current();
   state->knows_services = knows_services_;
@@ -138,7 +139,7 @@ void publisher::update_members() {
     if (!endpoints || known.name == name_) continue;
     members.push_back({{known.name, endpoints->published.internal}, endpoints->published.client});
   }
-  // The core keeps its list in the order of the last change.
+  // Sort by name, because the core reorders its list with each change.
   std::ranges::sort(members, {}, [](const auto& one) { return one.address.name; });
   members_ = std::make_shared<const std::vector<node_protocol::member>>(std::move(members));
 }
@@ -211,7 +212,7 @@ void publisher::confirm_services() {
 void publisher::update_problems() {
   if (is_examined_) return;
   const auto state = current();
-  // Nodes connect only to a replica that serves, so until then it cannot judge its applications.
+  // Nodes connect only to a replica that serves. Until then, leave out the applications, whose nodes would seem down.
   problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
                                     nodes_,
                                     examined_replicas(),
@@ -254,7 +255,7 @@ std::vector<problems::replica_view> publisher::all_replicas() const {
   auto views = replica_views();
   const auto state = current();
   if (state->accepts_changes) return views;
-  // A master's list is the better one, because this slave may have been away when an operator retired a replica.
+  // Prefer the master's list, because this slave may have been down when an operator retired a replica.
   const auto* master = replicas_->find(state->master_name);
   if (master == nullptr || master->slaves.empty()) add_inactive_replicas(views);
   const auto slaves =
@@ -291,7 +292,7 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
   if (current()->accepts_changes && current()->term.is_begun_by_copy() && replicas_->replicas.size() == 1) {
     for (auto& view : views) view.may_ignore_copy = true;
   }
-  // Both sides of a dispute know of it. A slave with a master shows the master's side, so that all say the same.
+  // If two replicas' data differs, both report it. A slave shows its master's report, so that all replicas agree.
   const auto* master = replicas_->find(current()->master_name);
   if (master != nullptr) {
     for (const auto& [name, refusal] : master->slaves)

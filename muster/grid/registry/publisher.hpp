@@ -51,12 +51,13 @@ class publisher {
   void set_agents(const catalog::named_map<catalog::hosted>& agents);
   void set_lost_agents(const agents::lost_agents& lost);
   void set_lost_address(const std::string& address);
-  /// The first call says that the grid is moving from IceGrid. Make it before `start`.
+  /// Sets the current problem of the migration from IceGrid. The first call marks the grid as migrating, and must come
+  /// before `start`.
   void set_move_trouble(const std::string& trouble);
-  /// Sets `published_state::knows_services` for good, once no node is awaited.
+  /// Sets `published_state::knows_services` permanently, once no node is awaited.
   void confirm_services();
-  /// For a replica whose strand is stuck, so from any thread: shows that as a problem until the strand's next turn.
-  /// With a `successor`, it leads clients to that master. Does nothing unless `seen` is still the current state.
+  /// Publishes the problem that the strand is stuck, until the strand's next turn. Any thread may call it. With a
+  /// `successor`, it also redirects clients to that master. Does nothing unless `seen` is still the current state.
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor);
   /// Publishes the problems that follow from the published state. Call it once all parts of that state agree.
   void update_problems();
@@ -98,7 +99,7 @@ class publisher {
   agents::lost_agents lost_agents_;
   std::string lost_address_;
   std::shared_ptr<const std::vector<node_protocol::member>> members_;
-  std::vector<replication::replica_info> known_replicas_;  ///< those from which `members_` was made
+  std::vector<replication::replica_info> known_replicas_;  ///< the input from which `members_` was built
   services::kept_programs kept_{instance_name_};
   services::view_builder services_;
   bool knows_services_{false};

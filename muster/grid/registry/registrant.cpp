@@ -16,7 +16,7 @@ bool has_host(const catalog::encoded_proxy& proxy, const std::string& host) {
          });
 }
 
-/// Whether the server's descriptor leaves it to its agent's locator, so that it has no reason to call a replica.
+/// Whether the server is configured to use its agent's local locator, and so has no reason to call a replica.
 bool registers_at_agent(const descriptor::server_entry& server, const published_state& state) {
   const auto* node = state.nodes.nodes.find(server.node);
   const auto* host = state.services.find_host(server.node);
@@ -25,8 +25,8 @@ bool registers_at_agent(const descriptor::server_entry& server, const published_
   return plan && grid_node::uses_local_locator(*plan, {.local_locator = "the agent's"});
 }
 
-/// A server in a container may call from any address. So the first registration is free, and later ones must come from
-/// where the registered endpoints are.
+/// A server in a container may call from any address. So any host may make the first registration, but later ones must
+/// come from a host of the registered endpoints.
 bool may_be_container(const std::string& host, const descriptor::server_entry& server, const std::string& adapter,
                       const published_state& state) {
   if (registers_at_agent(server, state)) return false;

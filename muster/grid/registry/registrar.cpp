@@ -93,7 +93,7 @@ void registrar::register_adapter(adapter_registration registration, registration
   auto log_and_answer = [this, id = registration.adapter_id, group = registration.replica_group_id,
                          is_removal = registration.proxy.is_null(),
                          done = std::move(done)](registration_outcome outcome) {
-    // A server that is being removed takes back adapters that the registry has already forgotten.
+    // Do not log it if a server that is being removed deregisters an adapter that the registry has already forgotten.
     if (!outcome && !(is_removal && outcome.error().failure == registration_failure::adapter_unknown)) {
       log_refusal({id, group, /*proxy=*/{}}, outcome.error());
     }
@@ -111,7 +111,7 @@ registration_outcome registrar::check_caller(const adapter_registration& registr
   const auto* adapter = state->client_view().state.find_deployed_adapter(registration.adapter_id);
   const auto* server = adapter != nullptr ? state->client_view().state.find_server(adapter->entry.server) : nullptr;
   if (!registration.caller || server == nullptr) return {};
-  // `pass_to_node` ignores the removal by a server's process on its former node.
+  // The server's process on its former node may deregister. That is harmless, because `pass_to_node` ignores it.
   if (registration.proxy.is_null() && state->nodes.leaving_servers.find(server->id()) != nullptr) return {};
   return may_speak_for(*registration.caller, server->entry, registration.adapter_id, *state, machines_);
 }

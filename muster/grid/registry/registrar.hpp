@@ -25,7 +25,7 @@ class registrar {
   struct options {
     std::string replica_name;
     bool dynamic_registration{false};
-    bool is_moving{false};  ///< from IceGrid
+    bool is_moving{false};  ///< a migration from IceGrid is in progress
   };
 
   struct ports {
@@ -48,7 +48,7 @@ class registrar {
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
 
-  /// Whether this master has taken a registration or a removal of the adapter during the move. Only for the strand.
+  /// Whether the adapter has registered or deregistered at this master during the migration. Call it on the strand.
   [[nodiscard]] bool has_seen(const std::string& adapter) const { return seen_.contains(adapter); }
 
  private:
@@ -66,7 +66,7 @@ class registrar {
   void register_on_master(const process_registration& registration, const registration_done& done);
   template <typename Registration>
   void register_or_forward(Registration registration, registration_done done);
-  /// For a refusal that rests on this master's copy; see `service::barrier`.
+  /// Delivers a refusal that depends on this master's data, once `service::barrier` shows that the data is current.
   void refuse_after_barrier(registration_refusal refusal, registration_done done);
   template <typename Registration>
   void take_forwarded(replication::peer_id from, Registration registration, registration_done done);

@@ -12,9 +12,9 @@
 
 namespace muster::registry {
 
-/// Who has sent a registration to the first replica.
+/// The original sender of a registration, even if a slave has forwarded it.
 struct registrant {
-  std::string name;  ///< in its certificate; empty without one
+  std::string name;  ///< the name in the sender's certificate; empty without one
   std::string address;
 };
 

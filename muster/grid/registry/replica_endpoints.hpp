@@ -22,13 +22,13 @@ struct replica_endpoints {
   std::string host;                              ///< the machine's name, for `IceGrid::RegistryInfo`
   node_protocol::daemon_condition condition{};   ///< release 0.1.0 sends none
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications; sent with `condition`
-  bool pauses_removal{false};                    ///< see `services::monitor`; likewise
-  std::string url{};                             ///< of the HTTP server; likewise
-  /// Who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
+  bool pauses_removal{false};                    ///< see `services::monitor`; sent with `condition`
+  std::string url{};                             ///< of the HTTP server; sent with `condition`
+  /// The user who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
-  bool refuses_changes{false};  ///< a master that cannot acknowledge any now; release 0.2.0 does not say
-  // Releases before 0.4.0 send none of these.
-  /// The slaves that a master remembers or refuses, by name, with the reason of a refusal.
+  bool refuses_changes{false};  ///< this master cannot acknowledge changes now; release 0.2.0 does not send it
+  // Releases before 0.4.0 do not send the next three fields.
+  // The slaves that a master remembers or rejects, by name. The value is the reason for the rejection, or empty.
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
   std::map<std::string, std::string> disputes{};  ///< see `replica::open_disputes`
@@ -38,7 +38,7 @@ struct replica_endpoints {
   /// The slaves that have no space for changes. A slave names itself, and its master repeats that for the others.
   /// Releases up to 0.7.0 send none.
   std::vector<std::string> full_slaves{};
-  /// Of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
+  /// The ids of all rollouts that the replica drives. They are not encoded, so a replica knows only its own.
   std::vector<std::string> rollout_ids{};
   /// The `machine::wait_reason` of each waiting rollout, by its id. Releases before 0.8.0 send none.
   std::map<std::string, std::string> rollout_waits{};

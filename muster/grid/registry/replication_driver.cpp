@@ -160,7 +160,7 @@ void replication_driver::tick(instant now) {
   if (now >= tails_due_) look_at_tails(now);
 }
 
-// An operator's decision only changes a file, so the driver keeps looking while one is awaited.
+// An operator applies or discards a tail by changing only its file, so the driver polls while a tail is undecided.
 void replication_driver::look_at_tails(instant now) {
   const auto found = tails_.find_undecided();
   if (found) undecided_tail_ = found->empty() ? "" : found->front();
@@ -209,7 +209,7 @@ void replication_driver::perform(replication::ready& effects) {
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
   if (effects.discovery) peers_.discover(std::move(*effects.discovery));
-  // The calls begin on the strand, so a commit that hangs ends the renewals, and the master loses its role.
+  // Calls to the arbiter start on the strand. So if a commit hangs, the renewals stop and the master loses its role.
   if (effects.arbiter_call) {
     arbiter_->call(*std::move(effects.arbiter_call), [this](result<arbiter::record> reply) {
       strand_.post([this, reply = std::move(reply)] { replica_->handle_arbiter_answer(reply, strand_.now()); });

@@ -112,7 +112,7 @@ class replication_driver {
   std::string undecided_tail_;
   instant tails_due_{};
   std::optional<bool> is_marked_outdated_;
-  bool has_served_{false};  ///< a change of role passes the phases of a start, but the data stays good
+  bool has_served_{false};  ///< keeps the replica serving while a role change repeats the start-up phases
 };
 
 }  // namespace muster::registry

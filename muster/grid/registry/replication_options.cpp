@@ -10,7 +10,7 @@ replication::options to_replication_options(const config::registry_settings& set
   options.role = settings.is_master() ? replication::role::master : replication::role::slave;
   options.master_name = config::master_replica_name;
   options.keeps_role = !settings.first_role.empty();
-  // The command needs the `root-token`, which only a server agent has.
+  // The bootstrap command needs the `root-token`, which only a server agent has.
   options.can_bootstrap =
       settings.first_role == "slave" && settings.services.accepts_agents && !settings.access.first_token_file.empty();
   options.force = settings.start.force;
@@ -31,7 +31,7 @@ replication::options to_replication_options(const config::registry_settings& set
   options.log_bytes_hard_max = std::max(options.log_bytes_hard_max, options.log_bytes_max);
   options.sessions_max = configured.slaves_max;
   options.takeover_timeout = configured.takeover_timeout;
-  // Founding and promotion wait for the end of a search.
+  // Keep the delay short, because bootstrap and promotion wait until a search for replicas has ended.
   if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
   const auto& record = settings.arbiter.key;
   options.record_removal = settings.arbiter.kind == "etcd" ? fmt::format(" with `etcdctl del /muster/{}`", record)

@@ -28,19 +28,20 @@ struct pending_daemon {
                                                        const agents::lost_agents& lost,
                                                        const trust::machine_book& machines);
 
-/// The programs whose descriptors the machine has had, as far as this replica knows; sorted. A server has had all.
+/// The sorted programs whose descriptors the machine has received, as far as this replica knows. A machine that ran a
+/// replica has received all descriptors.
 [[nodiscard]] std::vector<trust::deployed_program> programs_known_to(const std::string& name,
                                                                      const trust::machine_record& machine,
                                                                      const catalog::state& stored);
 
-/// What an operator learns of a revocation.
+/// The result of a revocation, for the operator.
 struct revocation_report {
   std::int64_t until_ms{0};
-  bool is_known{false};  ///< a machine of this name has called, or has programs
+  bool is_known{false};  ///< a machine of this name has connected, or has programs
   bool was_server{false};
   std::vector<trust::deployed_program> programs{};
   std::vector<pending_daemon> pending{};
-  bool spares_last_certificate{false};  ///< the machine has shown one that was made after `until_ms`
+  bool spares_last_certificate{false};  ///< the machine has presented a certificate that was issued after `until_ms`
 };
 
 }  // namespace muster::registry

@@ -12,7 +12,7 @@
 namespace muster::registry {
 namespace {
 
-/// Fails if a working master would resign for a slave that cannot do its job.
+/// Fails if the master works, and the slave that would replace it has a failing disk or an invalid certificate.
 result<void> check_fit_to_succeed(const published_state& state, const std::string& name) {
   const auto* const successor = state.replicas->find(name);
   if (!state.is_writable() || successor == nullptr || name == state.master_name) return {};
@@ -22,7 +22,7 @@ result<void> check_fit_to_succeed(const published_state& state, const std::strin
                 "'{}' stays a slave, because it could not store changes ({}); repair its disk, or use --force", name,
                 condition.disk_warning);
   }
-  // Its open connections still work, but the other slaves would need new ones.
+  // With an invalid certificate, the successor's open connections still work, but the other slaves could not connect.
   if (!condition.has_invalid_certificate()) return {};
   return fail(errc::conflict, "'{}' stays a slave until you replace its certificate or use --force, because {}", name,
               condition.certificate_warning);
@@ -100,7 +100,7 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
 
 bool role_keeper::would_replace_master(const std::string& successor) const {
   const auto status = ports_.driver.replica().status();
-  // An arbiter lists only replicas with all acknowledged changes, so no node can know better.
+  // An arbiter lists a replica as in sync only if it has all acknowledged changes, so the nodes need not be asked.
   return successor == ports_.publisher.own_endpoints().published.name && ports_.driver.is_serving() &&
          status.role == replication::role::slave && status.master_name.empty() &&
          std::ranges::count(status.in_sync, successor) == 0;
@@ -138,7 +138,7 @@ result<void> role_keeper::check_against_nodes() const {
       servers.empty() ? "" : ", and they deploy or update server " + first_few(servers));
 }
 
-// A node before 0.5.0 does not say what it knows, but it would stop a server that this replica lacks.
+// A node before 0.5.0 does not report missing changes, but it would stop a server that this replica lacks.
 result<void> role_keeper::check_against_old_nodes() const {
   const auto state = ports_.publisher.current();
   for (const auto& server : state->nodes.leaving_servers) {
@@ -177,7 +177,7 @@ void role_keeper::hand_over(int attempts, done answer) {
       return replica.slave_peer(slave.name) && check_fit_to_succeed(*ports_.publisher.current(), slave.name);
     });
     if (successor == record->slaves.end()) return answer({});
-    // At a master, force only overrides open orders to rejoin, which would end with this process anyway.
+    // On a master, `force` only overrides pending rejoin commands, which would be lost when this process exits anyway.
     ports_.driver.promote(successor->name, /*force=*/true, [this, attempts, answer](const auto& outcome) {
       if (outcome) return answer({});
       const bool tries_again = attempts > 1 && ports_.driver.replica().accepts_changes();
@@ -210,7 +210,8 @@ void role_keeper::retire(const std::string& name, done answer) {
   });
 }
 
-// A master may never have met a replica, so only one that it has listed in its own term counts as forgotten.
+// Forgets the slaves that the master has forgotten. A new master may never have met a slave, so a slave counts as
+// forgotten only if the master has listed it earlier in the same term.
 void role_keeper::forget_with_master(instant now) {
   const auto state = ports_.publisher.current();
   const auto* master = state->replicas->find(state->master_name);

@@ -11,8 +11,9 @@
 
 namespace muster::registry {
 
-/// Carries out the commands that change which replicas there are and which one is the master, and follows the master in
-/// that. Any thread may call its public functions, except `turn` and `next_deadline`. Callbacks run on the strand.
+/// Carries out the commands that change the set of replicas or their roles, such as a promotion. On a slave, it also
+/// forgets the replicas that the master has forgotten. Any thread may call its public functions, except `turn` and
+/// `next_deadline`. Callbacks run on the strand.
 class role_keeper {
  public:
   using change_done = replication_driver::change_done;
@@ -41,12 +42,12 @@ class role_keeper {
   void rejoin(const std::string& name, change_done answer);
   /// See `replica::handle_takeover_pause`.
   void pause_takeover(bool pauses, change_done answer);
-  /// A master hands over to a slave that would take over anyway. Succeeds if there is none.
+  /// On a master, switches over to a slave that automatic failover could choose. Succeeds if there is no such slave.
   void hand_over(int attempts, done answer);
-  /// Makes the master and its slaves stop missing a slave. Fails with `not_found`, or with `conflict` while the slave
+  /// Makes the master and its slaves forget a missing slave. Fails with `not_found`, or with `conflict` while the slave
   /// is connected.
   void retire(const std::string& name, done answer);
-  /// How old this replica's copy may be: zero on a master, and `duration::max()` if it has not reached one yet.
+  /// How old this replica's copy may be: zero on a master, and `duration::max()` if it has not reached a master yet.
   [[nodiscard]] duration staleness() const;
 
   /// Call it in each turn of the strand.
@@ -55,25 +56,26 @@ class role_keeper {
 
  private:
   void promote_here(const std::string& name, bool force, const change_done& answer);
-  /// Whether only its own checks would stand between this slave and the master's role.
+  /// Whether `successor` is this slave, and neither a master nor an arbiter can confirm that its data is complete.
   [[nodiscard]] bool would_replace_master(const std::string& successor) const;
   [[nodiscard]] result<void> check_against_nodes() const;
   [[nodiscard]] result<void> check_against_old_nodes() const;
   /// Tells the core if a node has seen a later term than this master's.
   void listen_to_nodes(instant now);
   void forget_with_master(instant now);
-  /// The end of the turn publishes the new roles, which the caller must then see.
+  /// Delays `answer` until the end of the turn has published the new roles, so that the caller sees them.
   [[nodiscard]] change_done after_turn(change_done answer) const;
 
   const ports ports_;
   const duration arrival_timeout_;
-  /// The clock begins at the boot. Until then a node may take its session from before a power cut for open.
+  /// Until this time, a node may think that its session from before a power cut is open. The clock starts at the boot.
   const instant old_sessions_end_;
   decltype(deployment::grid_state::missing_changes) heard_from_nodes_;
   instant nodes_arrive_at_{instant_never};
   std::function<void()> held_promotion_;
-  std::atomic<instant> last_contact_{instant::min()};  ///< with a master, which may have been this replica
-  /// The slaves that the master of `listing_term_` has last said that it remembers.
+  /// The last contact with a master, which may have been this replica.
+  std::atomic<instant> last_contact_{instant::min()};
+  /// The slaves in the latest announcement of the master of `listing_term_`.
   std::set<std::string> listed_slaves_;
   replication::term listing_term_;
   std::shared_ptr<const replica_list> last_replicas_;

@@ -22,11 +22,11 @@ class rollout_driver : public std::enable_shared_from_this<rollout_driver> {
   [[nodiscard]] rollout::machine& core() noexcept { return core_; }
   /// `answer` is called when the rollout has ended, or this master has stopped driving it.
   void join(const requester& caller, rollout::goal wanted, const done& answer);
-  /// Carries out what the core wants now. Abandons the rollout if its master or its application has been replaced.
+  /// Carries out the core's next effect. Abandons the rollout if its master or its application has been replaced.
   void advance();
 
   [[nodiscard]] const rollout::record& record() const noexcept { return core_.progress(); }
-  /// Of the application; 0 for a restart.
+  /// The row key of the application; 0 for a restart.
   [[nodiscard]] std::uint64_t row_key() const noexcept { return row_key_; }
 
  private:

@@ -80,7 +80,7 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     const auto& name = target->name;
     const auto* application = state->view.state.find_application(name);
     const auto driver = driver_for(name);
-    if (driver && driver->core().is_ending()) {  // the caller may have seen that its record has ended
+    if (driver && driver->core().is_ending()) {  // the caller may already see that rollout as ended
       const auto retry = [=, this](const auto&) { update(caller, target, policy, answer); };
       return driver->join(caller, rollout::goal::complete, retry);
     }
@@ -92,7 +92,7 @@ void rollout_keeper::update(const requester& caller, const shared_descriptor& ta
     }
     auto planned =
         policy.check_tag(name, application).and_then([&] { return plan_update(owner_, replica_, target, policy); });
-    // A sync without steps still tells whether the servers serve. If it removes some, it needs no node that is down.
+    // An update without steps still checks that the servers are healthy. If it removes servers, it skips down nodes.
     update_policy only_waits{.waits = planned && planned->steps.empty()};
     only_waits.allows_down_nodes = only_waits.waits && (rollout::skips_down_nodes(*planned) ||
                                                         !rollout_view{owner_, target.get()}.changes().removed.empty());
@@ -301,7 +301,7 @@ void rollout_keeper::announce() {
     users.push_back(driver->record().user);
   }
   replica_.set_driven_rollouts(std::move(keys), std::move(users), std::move(ids), std::move(waits));
-  replica_.sessions().strand().post([] {});  // the next turn sends it
+  replica_.sessions().strand().post([] {});  // the next turn sends the announcement
 }
 
 bool rollout_keeper::is_busy(const rollout_driver* asking, const std::string& application) const {

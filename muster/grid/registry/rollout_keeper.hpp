@@ -28,18 +28,19 @@ class rollout_keeper {
 
   void update(const requester& caller, const shared_descriptor& target, const update_policy& policy,
               const done& answer);
-  /// Restarts the enabled ones of these servers.
+  /// Starts a rolling restart of `servers`. Skips the disabled ones.
   void restart(const requester& caller, const std::vector<std::string>& servers, const update_policy& policy,
                const done& answer);
-  /// Drives an interrupted rollout on, or joins one that is running.
+  /// Resumes or undoes an interrupted rollout, or joins one that is running.
   void resume(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
-  /// From now on, this replica goes on with the running rollouts whenever it becomes the master.
+  /// From now on, this replica continues the running rollouts whenever it becomes the master.
   void take_over();
-  /// Leaves them to the next master. Call it before this process stops any server, which would make them fail.
+  /// Leaves the running rollouts to the next master. Call it before this process stops any server, or they would fail.
   void leave();
 
   // Call these three on the strand. They ignore the rollout that is `asking`, which may be null.
-  /// Only one rollout at a time takes a server of an application down. A restart also gives way to a whole update.
+  // Whether another rollout blocks the application. Only one rollout at a time may stop its servers: a restart blocks
+  // it while replacing one of them, and an update blocks it from start to end.
   [[nodiscard]] bool is_busy(const rollout_driver* asking, const std::string& application) const;
   [[nodiscard]] std::vector<rollout::disruption> disruptions_except(const rollout_driver* asking) const;
   /// See `machine::server_bound_for`.
@@ -54,18 +55,18 @@ class rollout_keeper {
   void begin(const requester& caller, result<rollout::record> planned, catalog::rollout update, const done& answer);
   /// For a `resume` or an `undo` that comes after a new master has ended the rollout by itself.
   void resume_ended(const requester& caller, const std::string& name, rollout::goal wanted, const done& answer);
-  /// Gives the record its operator, and an id if all replicas can store it.
+  /// Marks the record as running, and sets its user and term. It gets an id only if all replicas can store records.
   void sign(rollout::record& record, const requester& caller) const;
-  /// For a refusal that rests on the published state; see `service::barrier`.
+  /// Delivers a refusal that depends on the published state, once `service::barrier` shows that this state is current.
   void refuse_after_barrier(error cause, const done& answer);
 
   void keep_watching();
-  /// Returns whether the log has a running rollout.
+  /// Creates drivers for the running rollouts that have none. Returns whether the log has a running rollout.
   bool adopt_running(const published_state& state);
   void close();
 
   [[nodiscard]] shared_driver add(const requester& caller, rollout::record record, catalog::rollout update);
-  /// Returns false if it was removed before.
+  /// Returns false if the driver was already removed.
   bool remove(const rollout_driver& ended);
   void announce();
   [[nodiscard]] bool drives(const std::string& id) const;
@@ -75,7 +76,7 @@ class rollout_keeper {
   administration& owner_;
   service& replica_;
   std::vector<shared_driver> drivers_;
-  instant next_takeover_{instant::min()};  ///< so that a master whose changes fail does not try without pause
+  instant next_takeover_{instant::min()};  ///< limits the rate of retries on a master whose changes fail
   bool is_closed_{false};
 };
 

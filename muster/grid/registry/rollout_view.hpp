@@ -9,7 +9,7 @@
 
 namespace muster::registry {
 
-/// Shows a rollout the replica's current state, and the servers of its target descriptor.
+/// The `rollout::grid_view` of a replica: its current state, plus the servers of the rollout's target descriptor.
 class rollout_view final : public rollout::grid_view {
  public:
   /// `target` is null for a restart, and `driver` is null while the rollout is only planned.
@@ -17,7 +17,7 @@ class rollout_view final : public rollout::grid_view {
                const rollout_driver* driver = nullptr);
 
   [[nodiscard]] rollout::scope changes() const;
-  /// What a step in this direction makes of the server. Null if it does not exist afterwards.
+  /// The server's entry after a step in direction `way`. Null if the server does not exist after that step.
   [[nodiscard]] const descriptor::server_entry* entry_after(const published_state& state, const std::string& id,
                                                             rollout::direction way) const;
 
@@ -35,7 +35,7 @@ class rollout_view final : public rollout::grid_view {
   const rollout_driver* const driver_;
   std::map<std::string, descriptor::server_entry> previous_;
   std::map<std::string, descriptor::server_entry> target_;
-  /// The `protected_names_in` the descriptor with which an update ends in each direction.
+  /// For each direction, the services and groups that exist when the update has ended; see `protected_names_in`.
   std::map<rollout::direction, std::set<std::string>> kept_services_;
 };
 

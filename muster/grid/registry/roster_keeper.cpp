@@ -23,7 +23,7 @@ void roster_keeper::follow(const std::vector<agents::presence_change>& changes, 
   for (const auto& change : changes) roster_.handle(change, now_ms);
   if (std::exchange(replicas_, state.replicas) != state.replicas) {
     for (const auto& replica : replicas_->replicas) {
-      // Only its own replica misses the agent of a server, so no other would ever hear that it is back.
+      // Only a server agent's own replica tracks it. Ignore that entry, because no other replica would ever clear it.
       auto word = replica.roster;
       word.lost.erase(replica.published.name);
       roster_.handle_peer(word, now_ms);

@@ -23,9 +23,9 @@ class roster_keeper {
 
   /// Call it in each turn.
   void follow(const std::vector<agents::presence_change>& changes, const published_state& state, instant now);
-  /// Fails with `not_found` unless an active replica misses the agent.
+  /// Fails with `not_found` unless an active replica reports the agent as missing.
   [[nodiscard]] result<void> forget(const std::string& agent);
-  /// `follow` calls it once a second while the roster changes, and otherwise once a minute.
+  /// Writes the roster to disk. `follow` calls it once a second while the roster changes, and otherwise once a minute.
   void save();
 
   [[nodiscard]] const agents::lost_agents& lost() const noexcept { return roster_.lost(); }
@@ -40,7 +40,7 @@ class roster_keeper {
   event_log& log_;
   agents::roster roster_;
   agents::roster_summary summary_;
-  std::shared_ptr<const replica_list> replicas_;  ///< the roster has had their summaries
+  std::shared_ptr<const replica_list> replicas_;  ///< the last list whose summaries were passed to `roster_`
   bool has_waited_{false};
   std::uint64_t summarised_version_{0};
   std::uint64_t saved_version_{roster_.version()};

@@ -21,7 +21,8 @@ std::string explain_failure(const published_state& state, const std::string& ser
   return found.empty() ? fmt::format("server '{}' does not serve: {}", server, cause.message) : found.front().message;
 }
 
-/// Says that the server fails its check, or has failed later than its node's time `failure_time_ms`. Otherwise empty.
+/// Returns a message if the server fails its check, or has failed after `failure_time_ms` (by its node's clock).
+/// Otherwise returns an empty string.
 std::string failure_since(const published_state& state, const std::string& server, std::int64_t failure_time_ms) {
   const auto* reported = state.nodes.servers.find(server);
   if (reported == nullptr) return {};
@@ -126,7 +127,7 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
   const auto* node = state->nodes.nodes.find(next.node);
   if (node == nullptr) return conclude(fail(errc::unavailable, "the node is down"));
   if (node->protocol_version < node_protocol::version_with_start_checks) return conclude({});
-  // The plan may hold secrets.
+  // The plan may hold secrets, so it goes only to a node that may run programs.
   if (!node->may_run_programs) return conclude(fail(errc::unavailable, "its certificate lets it run no programs"));
   auto plan = descriptor::make_plan(next, node->facts, state->nodes.owner_of(next.id));
   if (!plan) return conclude(fail(plan.error()));
@@ -161,7 +162,7 @@ void reinstate(service& replica, const std::string& server, duration delay, cons
       is_withdrawn&& delay > duration{} ? if_still_withdrawn() : then();
     });
   };
-  // A proof ends no withdrawal whose delay still runs. A node before 0.7.0 cannot cut that delay short.
+  // `prove` ends a withdrawal only after its delay. A node before 0.7.0 cannot shorten that delay, so keep retrying.
   const auto retry_later = [=, &replica] {
     constexpr duration pause = std::chrono::seconds{1};
     withdraw(replica, server, pause, [=, &replica] { reinstate(replica, server, delay - pause, then); });
@@ -204,7 +205,7 @@ void observe(service& replica, const std::string& server, duration stable_time, 
   const auto conclude = [=, &replica, &strand](const result<void>& waited) {
     const auto failure = find_failure();
     if (!failure.empty()) return fail_with_last_lines(replica, server, failure, answer);
-    // A check counts as failed only after several failures. A second proof waits until the last one has passed.
+    // A check counts as failed only after several failed runs. Call `prove` again, which waits for a passing run.
     const auto state = replica.current();
     const auto* latest = state->nodes.servers.find(server);
     if (waited && latest != nullptr && pid != 0 && latest->status.pid == pid) {
@@ -228,7 +229,7 @@ void fail_with_last_lines(service& replica, const std::string& server, const std
   const auto conclude = [=, &replica](const deployment::request_outcome& read) {
     const auto* chunk = read ? std::get_if<node_protocol::file_chunk>(&*read) : nullptr;
     std::string lines = chunk != nullptr ? chunk->text : "";
-    // After a crash the next process may run already. By now the node has reported the lines of the one that ended.
+    // After a crash, the output may already be that of the next process. Prefer the lines in the node's failure report.
     const auto latest = replica.current();
     if (const auto* now = latest->nodes.servers.find(server); now != nullptr) {
       const auto& failure = now->status.condition.last_failure;

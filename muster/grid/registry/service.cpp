@@ -45,7 +45,8 @@ bool ends_process(replication::event_kind kind) {
   return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
 }
 
-/// An old node would start the server without it, and an old replica would give it to such a node.
+/// Fails if the change uses a feature for which a node or a replica is too old. An old node would start the server
+/// without the feature, and an old replica would send the server to such a node.
 result<void> check_feature(const deployment::server_feature& feature, const catalog::change& change,
                            const publisher& published) {
   const auto state = published.current();
@@ -126,7 +127,7 @@ service::service(const service_options& options, const ports& dependencies, std:
 service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
-  // The first question to other replicas tells them of these.
+  // Load the revocations now, so that the first message to the other replicas includes them.
   if (dependencies.trust.enforce) {
     options.own_endpoints.revoked = trust::decode_revocations(dependencies.trust.revocations.content);
   }
@@ -237,7 +238,7 @@ void service::follow_role(instant now) {
     auto endpoints = publisher_.own_endpoints();
     endpoints.refuses_changes = refuses_changes;
     announce(endpoints);
-    strand_.post([] {});  // the next turn sends it
+    strand_.post([] {});  // the next turn sends the announcement
   }
 }
 
@@ -250,7 +251,7 @@ void service::follow_services() {
     auto endpoints = publisher_.own_endpoints();
     endpoints.pauses_removal = !endpoints.pauses_removal;
     announce(endpoints);
-    strand_.post([] {});  // the next turn sends it
+    strand_.post([] {});  // the next turn sends the announcement
   }
   const auto state = current();
   const auto index = state->knows_services ? state->services.index : 0;
@@ -288,7 +289,7 @@ void service::announce_members(instant now) {
   endpoints.revoked = trust_.revoked();
   endpoints.undecided_tail = driver_.undecided_tail();
   announce(endpoints);
-  strand_.post([] {});  // the next turn sends it
+  strand_.post([] {});  // the next turn sends the announcement
 }
 
 void service::serve_observers() {
@@ -403,7 +404,7 @@ void service::set_condition(node_protocol::daemon_condition condition) {
     auto endpoints = publisher_.own_endpoints();
     const auto before = std::exchange(endpoints.condition, condition);
     if (before != condition) announce(endpoints);
-    // An idle master would keep its role until a change meets the disk, and balancers send it none.
+    // Switch over now. Otherwise the master would keep its role until a write fails, but load balancers send it none.
     if (condition.has_failing_disk() && !before.has_failing_disk()) {
       roles_.hand_over(/*attempts=*/1, [](const auto&) {});
     }
@@ -449,7 +450,7 @@ void service::retire_agent(const std::string& name, std::function<void(const res
       return done(
           fail(errc::conflict, "server '{}' is deployed on node '{}'; move or remove it first", server.id(), name));
     }
-    strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });  // this turn publishes it
+    strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });  // after this turn has published
   });
 }
 

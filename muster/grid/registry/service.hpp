@@ -83,7 +83,7 @@ class service {
     arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
     kept_file roster{};
     trust_ports trust{};
-    /// Called on the strand when the replica has given up the first database for the second.
+    /// Called on the strand when the replica has switched to another database, with the old id and the new id.
     std::function<void(uuid, uuid)> on_other_database{[](uuid, uuid) {}};
   };
 
@@ -138,20 +138,21 @@ class service {
   /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
   /// example, after it has opened the client endpoints.
   void set_endpoints(replica_endpoints endpoints);
-  /// Likewise for this replica's condition, which `set_endpoints` leaves as it is.
+  /// Sets and announces this replica's condition, which `set_endpoints` does not change.
   void set_condition(node_protocol::daemon_condition condition);
-  /// Likewise for the URL of its HTTP server.
+  /// Sets and announces the URL of this replica's HTTP server.
   void set_url(std::string url);
-  /// Likewise for the rollouts that this master drives, and who has begun each. Call it on the strand.
+  /// Announces the rollouts that this master drives, and the user who has begun each. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users,
                            std::vector<std::string> ids, std::map<std::string, std::string> waits);
   /// See `publisher::check_all_run`. Call it on the strand.
   [[nodiscard]] result<void> check_all_run(catalog::release needed) const { return publisher_.check_all_run(needed); }
-  /// During a move from IceGrid: what is wrong with it, or nothing.
+  /// Reports a problem of the migration from IceGrid. An empty text clears it.
   void set_move_trouble(std::string trouble);
   /// Reports that the machine no longer has this address of the replica. An empty text clears the problem.
   void set_lost_address(std::string address);
-  /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.
+  /// Proposes a change that was copied from IceGrid. Does nothing if `adapter` has registered here in the meantime,
+  /// because that registration is newer.
   void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   /// Passes `publisher::all_replicas` and the status of the same moment to `done`. A stalled replica lists only
@@ -161,7 +162,7 @@ class service {
   void show_stall(std::shared_ptr<const published_state> seen, const std::string& successor) {
     publisher_.show_stall(std::move(seen), successor);
   }
-  /// Makes all replicas stop missing an agent. Fails with `not_found`, or with `conflict` while the agent answers.
+  /// Makes all replicas forget a missing agent. Fails with `not_found`, or with `conflict` while the agent answers.
   void retire_agent(const std::string& name, std::function<void(const result<void>&)> done);
 
   /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
@@ -175,7 +176,7 @@ class service {
   /// See the functions of `replication::replica`.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
   void handle_contact(replication::contact outcome, std::uint64_t round);
-  /// A replica of another database has answered at the address of this known replica.
+  /// Forgets a known replica, because a replica of another database has answered at its address.
   void forget_replica(replication::replica_info replica);
   /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.
   void with_replica(std::function<void(const replication::replica&)> use);
@@ -196,8 +197,8 @@ class service {
 
   void propose_here(catalog::change change, change_done done);
   void follow_services();
-  /// Tells the other replicas which slaves and agents this one misses, whose data it disputes, whom it has revoked,
-  /// and what it has set aside.
+  /// Announces this replica's slaves, missing agents, data conflicts, revocations and saved diverged changes to the
+  /// other replicas.
   void announce_members(instant now);
   void follow_role(instant now);
   void publish_batch();
@@ -228,7 +229,7 @@ class service {
   registrar registrar_;
   role_keeper roles_;
   bool accepts_deployments_;
-  std::uint64_t announced_index_{0};  ///< of the services
+  std::uint64_t announced_index_{0};  ///< the index of the services at the last `on_services_changed_`
 
   uuid served_database_;
   stage stage_{stage::starting_empty};

@@ -8,11 +8,11 @@
 
 namespace muster::registry {
 
-/// A replica whose strand hangs in a commit can neither report that, nor learn that it is replaced. So another thread
-/// judges it from outside, and asks the arbiter for it.
+/// Detects that a replica's strand hangs, for example in a commit. Such a replica can neither report the problem nor
+/// learn that it has been replaced. So this watch pings the strand from another thread, and reads the arbiter's record.
 class stall_watch {
  public:
-  /// `arbiter` may be null. `replica` must outlive it.
+  /// `arbiter` may be null. `replica` must outlive the arbiter, whose callbacks use it.
   stall_watch(service& replica, arbiter::port* arbiter) : replica_{replica}, arbiter_{arbiter} {}
 
   /// Call it about once a second.

@@ -49,9 +49,9 @@ class diverged_tail_files {
   [[nodiscard]] virtual result<std::string> save(const replication::save_tail& tail) = 0;
   /// The paths of the tails with `save_tail::needs_decision` that no operator has applied or discarded yet.
   [[nodiscard]] virtual result<std::vector<std::string>> find_undecided() = 0;
-  /// Saves all data before a replica rejoins, and returns the folder.
+  /// Saves all data before a replica rejoins, and returns the directory.
   [[nodiscard]] virtual result<std::string> save_database(const backup& data) = 0;
-  /// For `muster db backup`, which sees only the files.
+  /// Records on disk whether the replica is stale, because `muster db backup` sees only the files.
   virtual void mark_outdated(bool /*is_outdated*/) {}
 };
 

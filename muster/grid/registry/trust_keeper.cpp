@@ -43,11 +43,11 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
                 "this grid has no roles, so it does not know its machines by their certificates; see `muster agent "
                 "--tls`, or Muster.Tls.RequireRoles");
   }
-  // The authority's clock may be ahead of this one.
+  // The CA's clock may be ahead of this one.
   const auto newest_ms = machines().get(name).newest_certificate_ms;
   const auto now_ms = ports_.wall_clock_ms();
   const trust::revocations::value_type entry{name, until_ms.value_or(std::max(now_ms, newest_ms))};
-  // A slave without a master may only be cut off from it.
+  // Check the last known master: if a slave has no master, it may only be partitioned from it.
   if (name == ports_.publisher.current()->last_master_name && entry.second >= newest_ms) {
     return fail(errc::conflict, "'{}' is the master; first promote another replica with `muster replicas promote`",
                 name);
@@ -84,7 +84,7 @@ void trust_keeper::add(const trust::revocations& offered) {
   for (const auto& name : names) ports_.log.write(event{severity::warning, "certificates_revoked"}.with("name", name));
   save();
   ports_.nodes.set_revocations(revoked_);
-  ports_.strand.post([] {});  // the next turn sends them
+  ports_.strand.post([] {});  // the next turn sends the revocations
 }
 
 void trust_keeper::save() {
@@ -100,7 +100,7 @@ void trust_keeper::turn(instant now) {
   const auto state = ports_.publisher.current();
   if (std::exchange(replicas_, state->replicas) != state->replicas) {
     for (const auto& replica : replicas_->replicas) {
-      // The master may have passed this on. So a revoked name counts only once it has shown a new certificate here.
+      // The master may have relayed this entry. So trust a revoked name only once it has shown a new certificate here.
       const auto& name = replica.published.name;
       take({name, /*is_server=*/true, machines().get(name).newest_certificate_ms}, replica.revoked);
     }

@@ -15,20 +15,20 @@
 
 namespace muster::registry {
 
-/// What a replica needs to remember whom it trusts.
+/// The state files and callbacks that a `trust_keeper` needs from its process.
 struct trust_ports {
   kept_file machines{};
   kept_file revocations{};
-  trust::revocations of_own_node{};  ///< those that the node in this process has stored
+  trust::revocations of_own_node{};  ///< the revocations that the node in this process has stored
   /// Closes and refuses the connections with these certificates. It is set only where the grid has roles.
   std::function<void(const trust::revocations&)> enforce{};
   /// Whether the other servers refuse this replica's own certificate as revoked. Any thread may call it.
   std::function<bool()> is_refused{[] { return false; }};
 };
 
-/// A replica's revocations. It takes them from an operator and from servers that are not revoked, enforces and stores
-/// them, and only then tells other replicas and its nodes. It belongs to the replica's strand, but any thread may call
-/// `revoke` and `handle_replica`.
+/// Manages a replica's certificate revocations. It accepts them from an operator and from server machines that are not
+/// revoked. It enforces and stores them, and only then tells other replicas and its nodes. It belongs to the replica's
+/// strand, but any thread may call `revoke` and `handle_replica`.
 class trust_keeper {
  public:
   struct ports {
@@ -83,7 +83,7 @@ class trust_keeper {
   const std::function<bool()> is_refused_;
   machine_keeper machines_;
   trust::revocations revoked_;
-  std::shared_ptr<const replica_list> replicas_;  ///< their revocations have been taken
+  std::shared_ptr<const replica_list> replicas_;  ///< the last list whose revocations were merged
   std::optional<error> save_failure_;
   instant next_save_at_{instant_never};
   std::vector<waiting_caller> callers_;

@@ -10,11 +10,11 @@ namespace muster::registry {
 std::optional<catalog::update_strategy> update_policy::strategy_to_store(
     const catalog::application* stored, const IceGrid::ApplicationDescriptor& target) const {
   auto wanted = strategy;
-  // `muster run` names the strategy, because it also rolls when it only scales.
+  // Infer no strategy for `muster run`. It passes one explicitly, because it also uses a rollout just to scale.
   if (!wanted && rolling_delay && rollout_kind == catalog::rollout_kind::update && !descriptor::has_copies(target)) {
     wanted = {.delay = *rolling_delay, .stable_time = stable_time};
   }
-  // Without a stored strategy, 0.6.0 can still read the application.
+  // Do not store a strategy that is implied anyway, so that release 0.6.0 can still read the application.
   return wanted && catalog::is_implied(*wanted, stored, target) ? std::nullopt : wanted;
 }
 

@@ -13,9 +13,9 @@ namespace muster::registry {
 
 /// Whether a change of an application stops servers.
 enum class restarts : std::uint8_t {
-  allowed,  ///< also a server whose properties alone change
-  avoided,  ///< such a server keeps running, and gets the new values
-  refused,  ///< likewise, and a change that would stop a server is refused (restart_check.hpp)
+  allowed,  ///< restarts even a server of which only properties change
+  avoided,  ///< a server of which only properties change keeps running, and gets the new values
+  refused,  ///< like `avoided`, but a change that would stop a server is refused (restart_check.hpp)
 };
 
 struct update_policy {
@@ -31,15 +31,15 @@ struct update_policy {
   bool spares_rollout{false};
   /// With `waits`: how long each server must keep passing.
   duration stable_time{};
-  /// With `waits`: the servers of a node that is down are not tried. A rollout may then also restart the last
-  /// available instance of a service.
+  /// With `waits`: the servers of a node that is down are skipped. A rollout may then also restart the last available
+  /// instance of a service.
   bool allows_down_nodes{false};
   /// If set, the change fails unless the application still has this `tag_of`. It needs `is_reviewed`.
   std::optional<std::string> expected_tag{};
   /// The nodes keep the data of the servers that the change removes.
   bool keeps_data{false};
   catalog::rollout_kind rollout_kind{};
-  /// Lets the caller find its rollout at another master. If it is empty, the master chooses one.
+  /// Lets the caller find its rollout after a failover. If it is empty, the master chooses an id.
   std::string rollout_id{};
   /// If set, it becomes the application's strategy when the change succeeds.
   std::optional<catalog::update_strategy> strategy{};
@@ -51,7 +51,7 @@ struct update_policy {
   [[nodiscard]] result<void> check_tag(const std::string& name, const catalog::application* stored) const;
 };
 
-/// A text that each change of the application's descriptor replaces. It is "none" for null.
+/// A version tag that changes with each change of the application's descriptor. Returns "none" for null.
 [[nodiscard]] std::string tag_of(const catalog::application* stored);
 
 }  // namespace muster::registry

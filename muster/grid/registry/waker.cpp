@@ -7,7 +7,7 @@
 namespace muster::registry {
 namespace {
 
-// A program that ends at once must not be started in a tight loop.
+// A program that exits immediately must not be started in a tight loop.
 constexpr duration restart_pause = std::chrono::milliseconds{100};
 constexpr duration restart_pause_after_failure = std::chrono::seconds{1};
 

@@ -10,8 +10,8 @@
 
 namespace muster::registry {
 
-/// Starts one server of a sleeping service. It needs no master. All replicas choose the same server, so callers that
-/// wait at different replicas share one start.
+/// Starts one server of an idle on-demand service. It needs no master. All replicas choose the same server, so callers
+/// that wait at different replicas share one start.
 class waker {
  public:
   waker(executor& strand, const publisher& published, node_registry& nodes, event_log& log)
@@ -27,7 +27,7 @@ class waker {
   const publisher& published_;
   node_registry& nodes_;
   event_log& log_;
-  /// When this replica has last asked for each server, within the last second. `instant_never` until the node answers.
+  /// When each server's start request was answered, or `instant_never` while it is pending. Entries expire after 1 s.
   std::map<std::string, instant> asked_at_;
 };
 

@@ -7,7 +7,7 @@
 namespace muster::services {
 namespace {
 
-/// Clouds hand out credentials at such addresses. The last network is where one of them does so with IPv6.
+/// Cloud metadata services hand out credentials at link-local addresses. One cloud uses the last network for IPv6.
 bool is_link_local(const config::ip_address& address) {
   static const std::array networks{config::parse_ip_network("169.254.0.0/16").value(),
                                    config::parse_ip_network("fe80::/10").value(),
@@ -15,7 +15,7 @@ bool is_link_local(const config::ip_address& address) {
   return is_in_any(networks, address);
 }
 
-/// Two clouds do the same inside 100.64.0.0/10, which an operator may allow as a whole.
+/// Two clouds have their metadata services inside 100.64.0.0/10, which an operator may allow as a whole.
 result<void> check_not_metadata(const config::ip_address& address) {
   static const std::array addresses{config::parse_ip_address("100.100.100.200").value(),
                                     config::parse_ip_address("100.96.0.96").value()};
@@ -23,8 +23,8 @@ result<void> check_not_metadata(const config::ip_address& address) {
   return fail(errc::permission_denied, "a check may not call {}, where a cloud serves metadata", to_text(address));
 }
 
-/// A machine has many addresses and names, so a port of the arbiter's own is refused everywhere. It shares the ports of
-/// the web with too many others for that.
+/// A machine has many addresses and names, so the arbiter's port matches at any address. Ports 80 and 443 are too
+/// common for that, so for them the address must match too, if the URL has one.
 bool is_arbiter_at(const std::string& url, const config::ip_address& target, std::uint16_t port) {
   const auto parts = split_url(url);
   if (!parts) return false;

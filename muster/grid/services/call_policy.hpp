@@ -6,8 +6,8 @@
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/settings/service_settings.hpp"
 
-/// Which addresses the master and agents call for checks. Without these rules, a registration could make it reach what
-/// its caller cannot.
+/// Decides which addresses the master and the agents may connect to for health checks. Without these rules, a caller
+/// could register a check to reach an address that it cannot reach itself (SSRF).
 namespace muster::services {
 
 /// The machine on which this replica runs.
@@ -21,17 +21,17 @@ struct machine {
 /// `caller` is empty if it is unknown.
 [[nodiscard]] catalog::check_origin origin_of(std::string_view caller, const machine& own);
 
-/// Fails with `permission_denied` and the reason.
+/// Checks that a replica may connect to `target` for a check. Fails with `permission_denied` and the reason.
 [[nodiscard]] result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin,
                                     const machine& own, const config::service_settings& settings);
 
 /// What an agent's checks must not call, even for a caller on its machine.
 struct forbidden_targets {
   std::vector<std::string> arbiter_urls{};
-  std::vector<std::uint16_t> own_ports{};  ///< of HTTP; a check would have the rights of the agent's machine there
+  std::vector<std::uint16_t> own_ports{};  ///< the agent's HTTP ports, where a check would have a local caller's rights
 };
 
-/// The same for an agent. `origin.machine` is set if the check was registered on the agent's machine.
+/// Like `may_call`, but for an agent. `origin.machine` is set if the check was registered on the agent's machine.
 [[nodiscard]] result<void> agent_may_call(const config::ip_address& target, std::uint16_t port,
                                           const catalog::check_origin& origin, const machine& own,
                                           const config::service_settings& settings, const forbidden_targets& forbidden);

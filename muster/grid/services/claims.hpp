@@ -7,16 +7,16 @@
 
 namespace muster::services {
 
-/// What deployed instances hold against all that registers itself: registrations, dynamic adapters and actors' offers.
-/// Both maps count the instances that hold a key. Copies are cheap.
+/// The ids and names that are reserved for deployed instances. Registrations, dynamic adapters and actors' offers may
+/// not use them. Both maps count the instances that hold a key. Copies are cheap.
 struct claims {
-  /// An id at an address. For Consul's clients an address is a node, on which an id is unique.
+  /// The keys are pairs of an id and an address. For Consul's clients an address is a node, on which an id is unique.
   catalog::named_map<int> ids{};
   /// Names in lower case; empty unless services are exclusive. `TAG.NAME` is held too, because DNS would answer it with
   /// a service of that name instead of the tagged instances.
   catalog::named_map<int> names{};
 
-  /// `step` is 1 for a deployed instance that comes, and -1 for one that goes.
+  /// `step` is 1 when a deployed instance is added, and -1 when it is removed.
   void count_id(const catalog::registration& deployed, int step);
   void count_names(const catalog::registration& deployed, int step);
 

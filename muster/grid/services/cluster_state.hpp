@@ -18,7 +18,7 @@ struct cluster_member {
 };
 
 struct cluster_key {
-  std::string type{};  ///< of the messages of the actor that was registered last
+  std::string type{};  ///< the message type of the actor that was registered last
   std::map<std::string, std::size_t> actors_by_node{};
   bool is_singleton{false};
 };

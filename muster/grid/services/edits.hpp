@@ -5,7 +5,7 @@
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-/// What replicas and agents alike ask about a caller's edit.
+/// Functions that inspect a `service_edit`, shared by replicas and agents.
 namespace muster::services {
 
 /// The check that an agent gives its host while the machine lacks the address that the agent announces.
@@ -17,7 +17,7 @@ inline constexpr std::string_view address_check_id = "machineAddress";
 /// Fails with `not_found` if the edit reports on a check that has no TTL.
 [[nodiscard]] result<void> check_report(const catalog::state& stored, const catalog::service_edit& edit);
 
-/// Whether the edit has reached its goal if there is nothing to edit.
+/// Whether the edit removes something, and so has reached its goal if its target does not exist.
 [[nodiscard]] bool is_removal(const catalog::service_edit& edit);
 
 }  // namespace muster::services

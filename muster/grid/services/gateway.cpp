@@ -176,7 +176,7 @@ class gateway_actor final : public actor<gateway_message> {
     if (!change.vanished) {
       ++key.actors_by_node[node];
       key.type = change.entry.type.view();
-      // Only placement makes such a path. Programs of all releases do, so they need not announce their singletons.
+      // Only a singleton has such a path. That holds in all releases, so programs need not announce their singletons.
       const auto path = change.entry.path.view();
       key.is_singleton = path.starts_with("/user/$") && path.ends_with(fmt::format("/{}/instance", change.key.view()));
     } else if (key.actors_by_node[node]-- <= 1) {
@@ -229,7 +229,7 @@ class gateway_actor final : public actor<gateway_message> {
   bool is_warm_{false};
   std::map<actor_address, program> programs_;
   services::cluster_state state_;
-  std::vector<discovery::listing_part> parts_;  ///< of the last listing, which often goes to many
+  std::vector<discovery::listing_part> parts_;  ///< caches the last listing, which often goes to many programs
 };
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace muster::gateway {
 
 /// Called in the gateway's turns, and must not block.
 using state_sink = std::function<void(std::shared_ptr<const services::cluster_state>)>;
-/// Likewise.
+/// Called in the gateway's turns, and must not block.
 using wake_sink = std::function<void(services::wake_request)>;
 /// Takes each new view, from any thread. Programs find the gateway only after the first.
 using view_sink = std::function<void(services::view)>;

@@ -19,7 +19,7 @@ inline constexpr std::string_view on_demand_reason = "its server starts on deman
 /// Defined in sources.cpp.
 [[nodiscard]] bool has_manual_activation(const descriptor::server_entry& server);
 
-/// Tells a server that has crashed, or could not start, from one that was stopped.
+/// Whether the server has crashed or failed to start, as opposed to having been stopped.
 [[nodiscard]] inline bool has_last_run_failed(const node_protocol::server_condition& condition) noexcept {
   return condition.last_failure.time_ms != 0 && condition.last_failure.time_ms >= condition.started_at_ms;
 }

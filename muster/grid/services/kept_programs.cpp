@@ -33,7 +33,7 @@ std::string service_name_of(const IceGrid::ServerDescriptor& server) {
   return descriptor::read_service_properties(server).value_or(service_instance{}).name;
 }
 
-/// Shows the server as running under the id of `entries`, with those of its adapters.
+/// Adds the server in `entries` to `grid` as running, together with those active adapters that `entries` lists.
 void add_activity(const descriptor::contents& entries, node_protocol::server_status status,
                   deployment::grid_state& grid) {
   const auto& server = entries.servers.front();
@@ -109,7 +109,7 @@ void kept_programs::add_program(const program& kept, catalog::state& stored, dep
 
   auto server = std::make_shared<IceGrid::ServerDescriptor>();
   for (const auto& [name, value] : kept.names.service) server->propertySet.properties.push_back({name, value});
-  // An older version of the server in the database already leads to it.
+  // Do not list the instance twice if the database has an older version of the server, with the same node and service.
   const auto service = service_name_of(*server);
   const bool is_listed =
       namesake != nullptr && namesake->entry.node == kept.node && service_name_of(*namesake->entry.server) == service;

@@ -16,7 +16,7 @@ namespace muster::services {
 /// stored. They get only the names that are free, or that their own application has. Sans-IO, and owned by one strand.
 class kept_programs {
  public:
-  /// Each change of the database or of a server costs time for all of them.
+  /// Limits the number of kept servers, because each change of the database or of a server processes all of them.
   static constexpr std::size_t servers_max = 1000;
 
   /// The category `instance_name` is reserved for the registry's own objects.
@@ -37,7 +37,7 @@ class kept_programs {
 
   void follow_nodes(const deployment::grid_state& grid);
   void follow_applications(const catalog::state& stored);
-  /// `stored` has the database and the programs before this one.
+  /// `stored` holds the database plus the kept programs that were added earlier.
   void add_program(const program& kept, catalog::state& stored, deployment::grid_state& grid);
   [[nodiscard]] bool take_name(const std::string& name, const std::string& application);
 

@@ -15,14 +15,15 @@ using catalog::health;
 using std::chrono::milliseconds;
 
 constexpr duration pulse = milliseconds{500};
-/// A master that has not run for so long was paused or has waited for its disk, and may have missed renewals.
+/// A longer gap between ticks means that the master was paused or waited for its disk, and may have missed renewals.
 constexpr duration stall_min = milliseconds{1500};
-/// Otherwise a master that stalls often would never let a long TTL expire.
+/// Limits the restarts of a TTL after stalls. Otherwise a master that stalls often would never let a long TTL expire.
 constexpr int grants_max = 3;
 constexpr duration retry_delay = milliseconds{100};
-/// It divides no usual interval, so the checks that do not fit into one fall between the others.
+/// The gap between the first probes of checks. It divides no usual interval, so offsets that wrap around do not
+/// collide.
 constexpr duration probe_spacing = milliseconds{101};
-/// A check that cannot be run keeps its status for so long. Then it warns, because its last result is too old.
+/// How long a check that cannot be run keeps passing. Then it turns into a warning, because its last result is too old.
 constexpr duration unchecked_time_max = std::chrono::minutes{1};
 constexpr int probes_at_once = 5;
 constexpr std::size_t unsettled_max = 2048;
@@ -151,7 +152,7 @@ void monitor::follow(watch wanted) {
   arm(one);
 }
 
-/// A new check runs at once. Of many that come together, or that a new master inherits, each runs a little later.
+/// A single new check runs immediately. Checks that arrive in bulk, or that a new master inherits, are staggered.
 duration monitor::first_probe_delay(const watch& one) {
   if (!one.check->last.is_initial) return probe_spacing * static_cast<std::int64_t>(one.number - 1);
   if (now_ - std::exchange(last_new_probe_at_, now_) > probe_spacing) next_probe_at_ = now_;
@@ -175,7 +176,7 @@ std::optional<proposal> monitor::handle_request(catalog::service_edit edit, inst
   auto subject = subject_of(stored_, edit);
   if (const auto* report = std::get_if<catalog::report_check>(&edit)) {
     if (const auto found = watches_.find(watch_key(report->id)); found != watches_.end()) renew(found->second);
-    // An unsettled proposal may be this check's expiry.
+    // A pending proposal may be this check's expiry. In that case, the renewal must be proposed too.
     if (is_renewal(stored_, edit) && !(is_master_ && unsettled_.contains(subject))) return std::nullopt;
   }
   ++unsettled_[subject];
@@ -193,13 +194,14 @@ void monitor::handle_outcome(const proposal& proposed, bool has_succeeded, insta
     renew(found->second);
   };
   if (!has_succeeded) {
-    // What has recovered is not removed, even if that could not be stored.
+    // Postpone the removal of an instance that has recovered, even if its recovery could not be stored.
     if (const auto found = watches_.find(revived_by(proposed.edit)); found != watches_.end()) {
       found->second.critical_since = std::max(found->second.critical_since, now + found->second.interval());
     }
     return;
   }
-  // Only a stored registration counts, or the attempts of another host would keep a dead instance alive.
+  // Only a stored registration restarts the timers. Otherwise another host's failed attempts would keep a dead
+  // instance.
   if (const auto* added = std::get_if<catalog::put_check>(&proposed.edit)) restart(added->check);
   if (const auto* again = std::get_if<catalog::register_instance>(&proposed.edit)) {
     std::ranges::for_each(again->wanted.checks, restart);
@@ -243,7 +245,7 @@ void monitor::renew(watch& one) {
 
 void monitor::set_silent(watch& one, bool is_silent) {
   if (is_silent == (one.silent_since != instant_never)) return;
-  // A new master inherits the dead that are never removed. They are no sign of an outage.
+  // A new master inherits critical checks whose instances are never removed. They are no sign of a new outage.
   const bool is_old_news = one.shows(health::critical) && one.check->definition.remove_after_ms == 0;
   silence_of(one).remove(one.silent_since);
   one.silent_since = is_silent ? (is_old_news ? instant::min() : now_) : instant_never;
@@ -259,11 +261,11 @@ void monitor::handle_tick(instant now) {
   for (; !timers_.empty() && timers_.begin()->first.first <= now; timers_.erase(timers_.begin())) {
     due.emplace_back(timers_.begin()->second)->timer_at = instant_never;
   }
-  std::ranges::stable_sort(due, {}, &watch::due_at);  // what has waited for a free slot comes first
+  std::ranges::stable_sort(due, {}, &watch::due_at);  // overdue probes get the free slots first
   for (auto* one : due) {
     if (one->due_at <= now) one->has_ttl() ? expire(*one) : start_probe(*one);
   }
-  // All silences of this moment count before anything is removed.
+  // Count all checks that have just fallen silent before removing any instance.
   if (settings_.pauses_removal) {
     of_ttls_.judge(now);
     of_probes_.judge(now);
@@ -340,7 +342,7 @@ void monitor::remove_if_due(watch& one) {
 
 void monitor::arm(watch& one) {
   auto next = std::min(one.due_at, removal_time(one));
-  // What is due is tried until the stored state shows it.
+  // Retry an overdue action until the stored state shows its effect.
   if (next <= now_) next = now_ + (is_refused_ ? 10 * retry_delay : retry_delay);
   if (next >= one.timer_at) return;
   timers_.erase({std::exchange(one.timer_at, next), one.number});

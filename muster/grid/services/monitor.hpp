@@ -27,8 +27,9 @@ struct proposal {
 /// The milliseconds that each running TTL has left, by the id of its check.
 using ttl_remainders = std::map<std::string, std::int64_t>;
 
-/// The master's clock for health: it lets TTLs expire, schedules probes, and removes what has long been critical.
-/// Nothing in it is stored, so a new master grants each check its full time. Sans-IO, and owned by one strand.
+/// Times the health checks of a master or an agent: it expires TTLs, schedules probes, and removes instances that have
+/// been critical for too long. Nothing in it is stored, so a new master grants each check its full time. Sans-IO, and
+/// owned by one strand.
 class monitor {
  public:
   /// Propose the edits in order, and before any later result of `handle_request`.
@@ -50,7 +51,7 @@ class monitor {
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready() { return std::exchange(ready_, {}); }
 
-  /// Another monitor of the same checks goes on from these with `resume`.
+  /// The remaining time of each TTL. After a reload, pass the result to the new monitor's `resume`.
   [[nodiscard]] ttl_remainders remainders(instant now) const;
   void resume(const ttl_remainders& left, instant now);
 
@@ -64,13 +65,13 @@ class monitor {
     std::shared_ptr<const catalog::registration> owner{};
     const catalog::service_check* check{nullptr};  ///< in `owner`
     catalog::ref<catalog::adapter> adapter{};
-    instant due_at{};  ///< of the expiry, or of the next probe
+    instant due_at{};  ///< when the TTL expires, or the next probe starts
     instant timer_at{instant_never};
     instant critical_since{instant_never};
     instant silent_since{instant_never};
     instant unchecked_since{instant_never};  ///< since when this process has been unable to run the check
-    int grants{0};                           ///< TTLs in a row that it has got because the master had stalled
-    int streak{0};  ///< probes in a row that have succeeded, or below zero those that have failed
+    int grants{0};  ///< how often in a row the TTL was restarted because the master had stalled
+    int streak{0};  ///< consecutive successful probes if positive; consecutive failures if negative
 
     [[nodiscard]] bool has_ttl() const noexcept { return check->definition.kind == catalog::check_kind::ttl; }
     [[nodiscard]] duration interval() const noexcept {
@@ -107,8 +108,9 @@ class monitor {
   instant next_probe_at_{};
   bool is_refused_{false};  ///< the last proposal has failed
   std::unordered_map<std::string, watch> watches_;
-  std::map<std::pair<instant, std::uint64_t>, watch*> timers_;  ///< may be early, so a renewal need not touch them
-  std::map<std::string, std::size_t> unsettled_;                ///< proposals without an outcome, by subject
+  /// A timer may fire early, so a renewal need not move it.
+  std::map<std::pair<instant, std::uint64_t>, watch*> timers_;
+  std::map<std::string, std::size_t> unsettled_;  ///< proposals without an outcome, by subject
   silence_count of_ttls_;
   silence_count of_probes_;
   std::size_t running_probes_{0};

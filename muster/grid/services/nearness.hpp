@@ -11,7 +11,7 @@ namespace muster::services {
 
 enum class distance : std::uint8_t { same_machine, same_zone, elsewhere };
 
-/// What has no host is known only by its address.
+/// If `host` is null, only the address is compared.
 [[nodiscard]] inline distance distance_between(const config::machine_position& from, const catalog::host* host,
                                                std::string_view address) {
   if (host == nullptr) return address == from.address ? distance::same_machine : distance::elsewhere;

@@ -7,14 +7,14 @@
 
 namespace muster::services {
 
-/// All that a replica or an agent tells Consul's clients at one moment. Any thread may read one.
+/// A snapshot of the data from which a replica or an agent answers Consul's clients. Any thread may read it.
 struct picture {
   view services{};
-  /// What was registered here. At a replica these are the instances of the database, and there is no host.
+  /// The locally registered instances. At a replica these are the instances of the database, and there is no host.
   catalog::hosted local{};
   bool knows_master{false};
   std::string leader{};              ///< the master's `HOST:PORT` for clients; empty if it is unknown
-  std::vector<std::string> peers{};  ///< the same for all active replicas
+  std::vector<std::string> peers{};  ///< the `HOST:PORT` of each active replica
 };
 
 }  // namespace muster::services

@@ -14,14 +14,14 @@ struct probe {
   std::uint64_t watch_number{0};
   catalog::check_definition check{};                ///< with a timeout
   std::vector<descriptor::health_check> targets{};  ///< at least one; it is enough that one of them passes
-  bool is_of_adapter{false};                        ///< the operator has asked for it, so any address may be called
+  bool is_of_adapter{false};  ///< the operator has enabled adapter checks, so any address may be called
 };
 
 struct probe_outcome {
   catalog::health status{catalog::health::critical};
   std::string output{};
   bool was_heard{false};  ///< there was an answer, even if a bad one
-  /// The checking process lacked files or memory, so `status` says nothing about the service.
+  /// The checking process lacked file descriptors or memory, so `status` says nothing about the service.
   bool is_own_failure{false};
   bool was_redirected{false};
 };

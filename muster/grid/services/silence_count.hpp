@@ -8,12 +8,12 @@
 
 namespace muster::services {
 
-/// Tells when most of a set of checks have fallen silent together. The network or the master is then the likelier
-/// fault, and many programs never register again once they are removed.
+/// Detects that most checks of a set have stopped responding together. The fault is then probably in the network or the
+/// master. Removal should pause, because many programs never register again once they are removed.
 class silence_count {
  public:
   static constexpr std::size_t silent_min = 5;
-  /// An older silence is taken for real, so that the dead do not stay for ever.
+  /// A check that has been silent for longer counts as really dead, so that dead instances are eventually removed.
   static constexpr duration memory = std::chrono::minutes{30};
 
   /// `silent_since` is `instant_never` for a check that is heard.

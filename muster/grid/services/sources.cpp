@@ -24,7 +24,7 @@ constexpr std::string_view disabled_reason = "its server is disabled, or its nod
 verdict failing(std::string_view reason) { return {health::critical, catalog::to_check_output(reason)}; }
 verdict idle(std::string reason) { return {health::critical, std::move(reason), /*is_idle=*/true}; }
 
-/// Ice's names may have any bytes, and all doors need text.
+/// Ice's names may contain any bytes, but the front ends need valid UTF-8.
 std::shared_ptr<const catalog::registration> record_of(service_instance described) {
   for (auto* text : {&described.name, &described.id, &described.address}) *text = escape_invalid_utf8(*text);
   return std::make_shared<const catalog::registration>(catalog::registration{std::move(described)});
@@ -181,7 +181,7 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
                                    const deployment::grid_state& grid, const catalog::host* agent) {
   auto declared = declared_by(server, grid.nodes.find(server.node), agent);
   const auto traits = traits_of(server);
-  // Otherwise only a locate request or an allocation is a demand.
+  // Without `wakes_by_name`, only a locate request or an allocation starts a server on demand.
   const bool can_be_demanded =
       traits.wakes_by_name ||
       (!adapters.empty() && (server.server->activation == "on-demand" || has_session_activation(server)));

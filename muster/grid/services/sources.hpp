@@ -11,7 +11,7 @@
 #include "muster/grid/services/cluster_state.hpp"
 #include "muster/grid/services/view.hpp"
 
-/// Turns what each source knows into instances, still without their history.
+/// These functions convert the data of each `source` into instances. They leave the history empty.
 namespace muster::services {
 
 [[nodiscard]] instance instance_of(const std::shared_ptr<const catalog::registration>& record);
@@ -25,18 +25,18 @@ namespace muster::services {
 /// Places the instance on a host, whose checks then count for it. `host` may be null.
 [[nodiscard]] instance on_host(instance one, const std::shared_ptr<const catalog::host>& host);
 
-/// Passes each instance of a host that differs, as it was and as it is. Either pointer may be null.
+/// Calls `visit` with the old and the new state of each changed instance of a host. Either pointer may be null.
 void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted* after,
                             const std::function<void(std::optional<instance>, std::optional<instance>)>& visit);
 
-/// One for each of the server's adapters, and one if it sets `Muster.Service.Name`. `agent` is null unless the
-/// server's node is one.
+/// Returns an instance for each of the server's adapters, and one more if the server sets `Muster.Service.Name`.
+/// `agent` is null unless the server's node is an agent.
 [[nodiscard]] std::vector<instance> instances_of(const descriptor::server_entry& server,
                                                  const std::vector<const descriptor::adapter_entry*>& adapters,
                                                  const deployment::grid_state& grid,
                                                  const catalog::host* agent = nullptr);
 
-/// A deployed instance as its own node sees it, without the word of a replica.
+/// Updates a deployed instance with the status from its own node, independently of any replica.
 [[nodiscard]] instance as_reported(instance deployed, const node_protocol::server_status& status);
 
 }  // namespace muster::services

@@ -24,7 +24,7 @@ inline constexpr auto source_names =
   return source_names.at(static_cast<std::size_t>(value));
 }
 
-/// How an instance is doing.
+/// The health of an instance.
 struct verdict {
   health status{health::passing};
   std::string reason{};
@@ -45,9 +45,10 @@ struct instance {
   /// Only a registered instance has checks in it. An adapter that is not active has no address.
   std::shared_ptr<const catalog::registration> record{};
   services::verdict verdict{};
-  std::string node{};  ///< of the grid, or of the cluster
+  std::string node{};  ///< the name of a grid node, or of a cluster node
   std::string server{};
-  bool may_fail{false};  ///< its service is no problem: it starts on demand, or its replica group is the problem
+  /// Suppresses `service_unavailable`: the instance starts on demand, or its replica group reports the problem.
+  bool may_fail{false};
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
   std::shared_ptr<const catalog::host> host{};  ///< null unless it runs beside an agent, or on an external host
   std::uint64_t created_index{0};               ///< see `view`
@@ -58,7 +59,7 @@ struct instance {
   [[nodiscard]] std::uint16_t port() const noexcept { return record->instance.port; }
   /// The name of its node for Consul's clients. An address without a host counts as a node.
   [[nodiscard]] const std::string& host_name() const noexcept { return host ? host->name : address(); }
-  /// The agent, node or replica on whose life it depends. Empty if there is none.
+  /// The agent, node or replica that must be alive for this instance to be available. Empty if there is none.
   [[nodiscard]] std::string_view machine() const noexcept {
     if (source == source::registered) {
       return host && host->role != catalog::host_role::external ? host->name : std::string_view{};
@@ -86,7 +87,7 @@ struct service {
   int wakeable{0};
 
   [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
-  /// The service `consul`, which only Consul's clients and DNS expect in their lists.
+  /// Whether this is the service `consul`, which only Consul's clients and DNS expect in their lists.
   [[nodiscard]] bool is_built_in() const {
     return std::cmp_equal(by_source.at(static_cast<std::size_t>(source::replicas)), instances.size());
   }
@@ -97,7 +98,8 @@ struct service {
   [[nodiscard]] std::vector<const instance*> callable(health worst) const;
 };
 
-/// What an agent knows of every service, also of those whose instances it does not follow.
+/// A service's name and tags. An agent has the outline of every service, even if it does not subscribe to its
+/// instances.
 struct outline {
   std::string name{};
   std::vector<std::string> tags{};  ///< sorted
@@ -108,12 +110,12 @@ struct outline {
 
 /// The services of all sources at one moment. Copies are cheap, and any thread may read one.
 ///
-/// An *index* changes whenever what it covers does. It is this replica's own, only rises, and is never 0.
+/// An *index* is a version number of some part of the view. It is local to this replica, only rises, and is never 0.
 struct view {
-  catalog::named_map<service> by_name{};  ///< in lower case
+  catalog::named_map<service> by_name{};  ///< by name in lower case
   std::uint64_t index{1};
   std::uint64_t catalog_index{1};                                    ///< covers all but health
-  std::uint64_t absence_index{1};                                    ///< that of each service that does not exist
+  std::uint64_t absence_index{1};                                    ///< the index of any service that does not exist
   services::claims claims{};                                         ///< no instance in `by_name` violates them
   catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
   catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica

@@ -125,7 +125,7 @@ view_builder::names view_builder::take_changed_servers(const view_inputs& previo
     if (found != servers_of_node_.end()) changed.insert(found->second.begin(), found->second.end());
   };
   for_each_difference(previous.grid.activity.nodes, grid.activity.nodes, [&](const auto* before, const auto* after) {
-    if (before != nullptr && after != nullptr && before->presence == after->presence) return;  // only its load
+    if (before != nullptr && after != nullptr && before->presence == after->presence) return;  // only the load differs
     add_servers_of((before != nullptr ? before : after)->id());
   });
   for_each_difference(previous.agents, inputs_.agents, [&](const auto* before, const auto* after) {
@@ -262,7 +262,7 @@ void view_builder::put(const place& at, instance next) {
   const auto* known = editor_.find(at);
   const auto before = known != nullptr ? std::optional{*known} : std::nullopt;
   if (!editor_.put(at, next, now_ms_)) return;
-  // An instance that is about to be excluded must not leave its spelling of the name behind.
+  // Use the deployed spelling of the service's name. The current one may come from an instance that will be excluded.
   if (is_exclusive_ && current().claims.names.get(at.first) == nullptr) {
     editor_.respell(at.first, next.record->instance.name);
   }

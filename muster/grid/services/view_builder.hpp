@@ -24,7 +24,7 @@ struct view_inputs {
   std::map<std::string, service_instance> replicas{};  ///< by name
 };
 
-/// Keeps the `view`. Sans-IO, and owned by one strand.
+/// Builds a replica's `view` incrementally. Sans-IO, and owned by one strand.
 ///
 /// An instance that has registered itself is *excluded* while it violates the `claims` of deployed ones, no matter
 /// which came first. It stays in its source, and returns to the view when the claim ends.
@@ -49,8 +49,8 @@ class view_builder {
 
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
   void update_server(const std::string& id);
-  /// A node's reload leaves its servers running, but hides their health twice: the node is awaited, and then it has yet
-  /// to check the processes that it has adopted. Meanwhile a server `is_in_reload`, and what has passed still passes.
+  /// A node's reload leaves its servers running, but their health is unknown until the node has reconnected and has
+  /// checked the adopted processes. During that time a server `is_in_reload`, and its passing instances keep passing.
   void follow_reload(const descriptor::server_entry& server, server_places& known) const;
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after);

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t transitions_max = 10;
 
-/// `step` is 1 for an instance that comes, and -1 for one that goes.
+/// `step` is 1 when an instance is added, and -1 when it is removed.
 void tally(service& whole, const instance& one, int step) {
   whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
   MUSTER_INVARIANT(whole.count(one.verdict.status) >= 0, "only an instance that was counted goes");
@@ -44,7 +44,7 @@ bool have_same_entry(const instance& left, const instance& right) {
 }  // namespace
 
 place place_of(const instance& one, std::string_view key) {
-  // With the server in the key, an adapter that moves is not erased after it has been put.
+  // The key includes the server. Otherwise, when an adapter moves, erasing its old entry could remove the new one.
   auto owner = one.server;
   if (one.host && one.source == source::registered) {
     owner = fmt::format("{}{}\n", one.host->role == catalog::host_role::external ? "e" : "a", one.host->name);
@@ -53,7 +53,8 @@ place place_of(const instance& one, std::string_view key) {
 }
 
 view_editor::view_editor(std::int64_t wall_clock_ms) {
-  // This leaves room for 25,000 changes a second. Until 2096 it has at most 14 digits, which is all that Lua prints.
+  // This leaves room for 25,000 changes a second. Until 2096 an index has at most 14 digits, the most that Lua prints
+  // exactly.
   view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 25 + 1;
 }
 

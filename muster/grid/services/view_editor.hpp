@@ -9,10 +9,10 @@
 
 namespace muster::services {
 
-/// `key` tells the instance from the others of its source, its server and its host.
+/// `key` distinguishes the instance from others with the same source, server and host.
 [[nodiscard]] place place_of(const instance& one, std::string_view key);
 
-/// Changes a `view`, and keeps its counts, histories and indices true. What repeats the view changes no index.
+/// Changes a `view`, and keeps its counts, histories and indices consistent. An edit without effect changes no index.
 class view_editor {
  public:
   /// The indices begin at the time of the start, so that a client does not see them fall after a restart.

@@ -6,7 +6,7 @@
 
 namespace muster::services {
 
-/// A caller waits for an instance of the service that has these tags.
+/// Asks for the start of an on-demand service, because a caller waits for an instance with these tags.
 struct wake_request {
   std::string service{};
   std::vector<std::string> tags{};

@@ -8,7 +8,7 @@
 namespace muster::probes {
 namespace {
 
-/// Empty if there is none, as behind NAT.
+/// Returns an empty string if the machine has none of the published addresses, for example behind NAT.
 std::string first_external_address(const catalog::encoded_proxy& published) {
   const auto external = os::read_local_network().external;
   for (const auto& endpoint : ip_endpoints_of(published.view())) {

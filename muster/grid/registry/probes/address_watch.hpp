@@ -10,8 +10,8 @@
 
 namespace muster::probes {
 
-/// Checks once a second whether the machine still has a replica's address. That is the first published address which
-/// the machine has, other than on loopback or on a bridge for containers. While that address is missing, the replica
+/// Checks once a second whether the machine still has a replica's address. It watches the first published address that
+/// belongs to the machine, ignoring loopback and container bridges. While that address is missing, the replica
 /// publishes each change of the machine's addresses. It still reports the loss, because a locator may name the address.
 class address_watch {
  public:
@@ -19,7 +19,7 @@ class address_watch {
   struct ports {
     /// Publishes the machine's current addresses, and returns the replica's internal endpoints.
     std::function<catalog::encoded_proxy()> publish;
-    /// Gets the address when that is lost, and an empty text when it is back.
+    /// Called with the address when it is lost, and with an empty string when it is back.
     std::function<void(std::string)> on_change;
   };
 
@@ -29,7 +29,7 @@ class address_watch {
   void look();
 
   const ports replica_;
-  std::set<config::ip_address> external_;  ///< at the last call of `publish`
+  std::set<config::ip_address> external_;  ///< the machine's addresses at the last call of `publish`
   std::string address_;
   bool is_lost_{false};
   os::strand strand_{{.name = "address"}};

@@ -29,7 +29,7 @@ void aim_at(const descriptor::health_check& target, os::port_check& request) {
   if (is_grpc(target)) os::ask_for_grpc_health(target.path, request);
 }
 
-/// One probe on its way through redirects, and through the other endpoints of an adapter.
+/// The state of one probe while it follows redirects, or tries the endpoints of an adapter in turn.
 struct probe_run {
   os::port_checker& checker;
   services::probe wanted;
@@ -81,7 +81,7 @@ struct probe_run {
           /*was_heard=*/true, /*is_own_failure=*/false, /*was_redirected=*/redirects_left != redirects_max});
   }
 
-  /// Returns false if the answer is the last one.
+  /// Returns false if the answer is not a redirect that should be followed.
   bool follow_redirect(const os::port_answer& answer, duration elapsed) {
     if (answer.status / 100 != 3 || answer.location.empty()) return false;
     if (!wanted.check.follows_redirects || redirects_left-- == 0) return false;
@@ -92,7 +92,7 @@ struct probe_run {
     const auto target = split_url(location) ? descriptor::parse_check_target(location) : std::nullopt;
     if (!target) return false;
     if (target->host != request.host) {
-      request.headers = std::move(login);  // the check's own may hold secrets
+      request.headers = std::move(login);  // the check's own headers may hold secrets
       request.tls_server_name.clear();
     }
     if (answer.status <= 303 && request.method != "HEAD") request.method = request.body = "";

@@ -25,15 +25,15 @@ class check_runner {
   /// Runs a registered service's check, with Consul's rule: 2xx passes, 429 is a warning, and redirects are followed.
   void run(const services::probe& wanted, address_guard guard, std::function<void(services::probe_outcome)> done);
 
-  /// Runs a server's `Muster.Check` other than `ice`: 200 to 399 pass, and no certificate is verified. The error
-  /// is `limit_exceeded` if this process lacks files or memory.
+  /// Runs a server's `Muster.Check` other than `ice`: 200 to 399 pass, and no certificate is verified. The error is
+  /// `limit_exceeded` if this process lacks file descriptors or memory.
   void run(const descriptor::health_check& check, std::function<void(const result<void>&)> done);
 
  private:
   [[nodiscard]] result<os::port_checker*> checker();
 
   std::mutex start_mutex_;
-  /// A `done` may start another check while `checker_` is being destroyed, and then that looks empty.
+  /// Points to `checker_`. A `done` may start another check during destruction, when the optional already looks empty.
   os::port_checker* started_{nullptr};
   std::optional<os::port_checker> checker_;
 };

@@ -33,10 +33,11 @@ descriptor::health_check connection_to(const std::string& host, std::uint16_t po
   return {.protocol = descriptor::check_protocol::tcp, .host = host, .port = port, .timeout = timeout};
 }
 
-/// A node that lacks file descriptors has learnt nothing about the server.
+/// Running out of file descriptors is no refusal, because it says nothing about the server.
 bool is_refused(const result<void>& connected) { return !connected && connected.error().code != errc::limit_exceeded; }
 
-/// Tries one named port after the other. One that is closed on loopback too may simply open later.
+/// Looks for a named port that listens only on loopback. Skips a port that is closed there too, since it may open
+/// later.
 void find_loopback_port(check_runner& runner, const descriptor::health_check& passed, listing rest,
                         const warning_done& done) {
   if (rest.more_ports.empty()) return find_failing_redirect(runner, passed, done);

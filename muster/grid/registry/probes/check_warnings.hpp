@@ -7,12 +7,12 @@
 
 namespace muster::probes {
 
-/// Where callers look for a server.
+/// The address and the ports that service discovery gives out for a server.
 struct listing {
   std::string address{};   ///< may be empty
-  bool is_binding{false};  ///< not to listen there is a failure, and not only a warning
+  bool is_binding{false};  ///< if the server does not listen there, its check fails instead of warning
   std::uint16_t port{0};
-  named_ports more_ports{};  ///< these are never binding, because one may be meant only for this machine
+  named_ports more_ports{};  ///< these cause only warnings, because a port may be meant for local use
 };
 
 using warning_done = std::function<void(const result<std::string>&)>;

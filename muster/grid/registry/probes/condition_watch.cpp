@@ -37,7 +37,7 @@ void condition_watch::begin_probe() {
   }};
   probe_ = probe.get_future();
   try {
-    // The thread is not joined, because it may hang for good.
+    // The thread is not joined, because it may hang forever.
     std::thread{std::move(probe)}.detach();
   } catch (const std::system_error&) {
     strand_.at(strand_.now() + probe_interval, [this] { begin_probe(); });

@@ -11,18 +11,18 @@
 
 namespace muster::probes {
 
-/// Looks at a daemon's disks and certificate every few seconds. A disk may hang, so the watch judges it from
-/// outside, by the age of a write that another thread makes.
+/// Checks a daemon's disks and certificate every few seconds. A disk may hang, so a separate thread writes to it, and
+/// the watch measures how long that write has been pending.
 class condition_watch {
  public:
   struct subjects {
-    std::vector<std::filesystem::path> directories;  ///< it writes only to the first
+    std::vector<std::filesystem::path> directories;  ///< the write probe uses only the first
     std::function<std::string()> certificate_warning;
     std::function<std::string()> other_disk_warning{};  ///< optional
     std::function<void()> on_sound_disk{[] {}};         ///< called after each probe that has found the disk working
   };
 
-  /// Calls `on_change` before it returns, and then on its thread.
+  /// Calls `on_change` once before it returns, and afterwards on the watch's thread.
   condition_watch(subjects watched, std::function<void(node_protocol::daemon_condition)> on_change);
 
  private:

@@ -5,7 +5,7 @@
 
 namespace muster::probes {
 
-/// Both return a `daemon_condition::disk_warning`, and block for as long as the disk does.
+/// Both functions return a `daemon_condition::disk_warning`. They block while the disk hangs.
 
 /// Empty unless the disk is nearly full.
 [[nodiscard]] std::string check_space(const std::filesystem::path& directory);

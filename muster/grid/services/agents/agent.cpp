@@ -10,18 +10,19 @@
 namespace muster::agents {
 namespace {
 
-/// A replica that starts with the agent waits some seconds for other agents.
+/// How long a starting agent waits for a source. A replica that starts with it first waits some seconds for other
+/// agents.
 constexpr duration start_time_max = std::chrono::seconds{6};
 constexpr duration confirmation_wait_max = std::chrono::milliseconds{250};
 constexpr duration topic_sweep_interval = std::chrono::minutes{1};
-/// The cause of a rejection may pass, but each new session costs a whole report.
+/// A rejection may be temporary, so the agent retries. It does so rarely, because each new session needs a full report.
 constexpr duration session_retry_delay = std::chrono::seconds{30};
-/// DNS waits three seconds for an answer.
+/// How long callers wait for a replica before they get stored knowledge. A DNS query waits at most three seconds.
 constexpr duration stored_knowledge_delay = std::chrono::seconds{2};
 constexpr duration reload_time_max = std::chrono::seconds{30};
 
-/// Such a replica would refuse the whole machine for too many checks, so it gets the worst ones.
-machine_report for_released_replica(machine_report report) {
+/// A replica before `version_with_witnesses` rejects a machine with too many checks, so send it only the worst checks.
+machine_report for_old_replica(machine_report report) {
   if (!report.host || report.host->checks.size() <= catalog::checks_max) return report;
   auto& checks = report.host->checks;
   std::ranges::stable_sort(checks, std::greater{}, [](const auto& check) { return check.last.status; });
@@ -99,7 +100,7 @@ void agent::handle_session(const session_event& happened, instant now) {
   if (!replicas_.is_heard(link)) return;
   auto message = decode_to_agent(happened.content);
   if (message) return receive(link, *std::move(message), now);
-  // The reports must go on. The session lasts, so the replica would show the last one as alive for ever.
+  // Stop reading from this replica, but keep reporting. While the session lasts, it treats the last report as current.
   replicas_.handle_unreadable(link);
   send({link}, unsubscribe{});
   closes_at_.emplace(now + session_retry_delay, link);
@@ -144,7 +145,7 @@ void agent::follow_source(instant now) {
   subscribed_ = replicas_.source();
   if (!subscribed_) return;
   if (has_changed) return send({*subscribed_}, mirror_.subscribe_again());
-  if (replicas_.is_source_cut_off()) return;  // it would call all instances of a new topic critical
+  if (replicas_.is_source_cut_off()) return;  // that source would report a new topic's instances as critical
   auto changes = mirror_.poll_topic_changes();
   if (!changes.added.empty() || !changes.dropped.empty()) send({*subscribed_}, std::move(changes));
 }
@@ -152,7 +153,7 @@ void agent::follow_source(instant now) {
 void agent::note_contact(instant now) {
   if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
   const bool is_source_usable = replicas_.is_source_heard() && !is_cut_off_ && !replicas_.is_source_outdated();
-  // What is stale stays so until the new source has replaced it.
+  // Stale data counts as stale until the new source has replaced it.
   const bool has_source = is_source_usable && (has_source_ || mirror_.is_current());
   if (has_source || has_source_) last_contact_ = replicas_.last_contact();
   if (std::exchange(has_source_, has_source) && !has_source) {
@@ -237,7 +238,7 @@ void agent::send_report(const std::vector<link_id>& links, machine_report change
   std::vector<link_id> recent;
   std::vector<link_id> released;
   for (const auto link : links) (replicas_.can_testify(link) ? recent : released).push_back(link);
-  if (!released.empty()) send(std::move(released), for_released_replica(changes));
+  if (!released.empty()) send(std::move(released), for_old_replica(changes));
   send(std::move(recent), versioned_report{version_, std::move(changes)});
 }
 
@@ -253,7 +254,7 @@ void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, 
   while (!unconfirmed_.empty()) {
     const auto& [mark, waiting] = *unconfirmed_.begin();
     if (mark > marks_returned_ && now < waiting.deadline && replicas_.is_source_heard()) return;
-    marks_returned_ = std::max(marks_returned_, mark);  // it may have been lost with its source
+    marks_returned_ = std::max(marks_returned_, mark);  // the mark may have been lost with its source
     for (const auto caller : waiting.callers) ready_.answers.emplace_back(caller, result<void>{});
     unconfirmed_.erase(unconfirmed_.begin());
   }

@@ -25,7 +25,7 @@ class agent {
     catalog::host host{};  ///< without checks
     config::service_settings services{};
     std::uint64_t seed{0};
-    bool follows_small_grids{true};  ///< as a whole, so that it knows all of them when the replicas are gone
+    bool follows_small_grids{true};  ///< subscribe to all services of a small grid, to know them even without a replica
   };
 
   /// The driver performs the effects in the order of the members.
@@ -36,7 +36,7 @@ class agent {
     std::vector<services::probe> probes;
     std::vector<std::pair<ticket, result<void>>> answers;
     std::vector<std::pair<std::uint64_t, result<http_answer>>> http_answers;  ///< by `http_call::id`
-    std::vector<link_id> links_to_close;  ///< their sessions are of no use, and new ones may do better
+    std::vector<link_id> links_to_close;  ///< unusable sessions, which the node should reopen
     std::vector<event> events;
   };
 
@@ -44,7 +44,8 @@ class agent {
   agent(const agent&) = delete;
   agent& operator=(const agent&) = delete;
 
-  /// Call it first. The agent answers from this until a replica has spoken. Returns whether a reload has just left it.
+  /// Restores saved knowledge, from which the agent answers until a replica has sent newer data. Call it first. Returns
+  /// whether a reload has just saved that knowledge.
   bool restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now);
   /// For `stored_knowledge::ttls`.
   [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
@@ -57,9 +58,9 @@ class agent {
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now) { local_.handle_stored(outcome, now); }
   void handle_machine(machine_state state) { local_.handle_machine(state); }
-  /// The agent's node has seen a change.
+  /// Takes the new status of a server from the agent's node.
   void handle_server(const node_protocol::server_status& status) { mirror_.own().handle_server(status); }
-  /// A caller reads the topic. Repeat the call more often than `mirror::topic_life`.
+  /// Subscribes to a topic that a caller reads. Repeat the call more often than `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
   /// See `tunnel`.
   void handle_call(http_call call) { tunnel_.handle_call(std::move(call)); }
@@ -98,15 +99,16 @@ class agent {
   tunnel tunnel_{replicas_};
   std::optional<link_id> subscribed_;
   std::shared_ptr<const grid_facts> facts_;
-  catalog::hosted reported_;  ///< to all replicas that have a session
+  catalog::hosted reported_;  ///< the state last reported to the connected replicas
   machine_version version_;   ///< of `reported_`
   std::uint64_t marks_sent_{0};
   std::uint64_t marks_returned_{0};
   std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the mark that they await
-  std::multimap<instant, link_id> closes_at_;         ///< the sessions that were rejected, or are unreadable
+  std::multimap<instant, link_id> closes_at_;         ///< when to close each rejected or unreadable session
   std::string logged_rejection_;
-  bool has_source_{false};  ///< one that is heard, is neither cut off nor outdated, and has replaced stale data
-  bool is_cut_off_{false};  ///< the last source has said so
+  /// The source answers, is neither partitioned nor stale, and has replaced the agent's stale data.
+  bool has_source_{false};
+  bool is_cut_off_{false};  ///< the last source that answered was partitioned
   instant last_contact_;
   instant start_ends_at_;
   instant withheld_until_{instant_never};  ///< see `knowledge::is_withheld`

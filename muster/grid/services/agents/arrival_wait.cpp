@@ -9,7 +9,7 @@ namespace {
 
 /// An agent without a session tries again at least once a second.
 constexpr duration arrival_gap_max = std::chrono::seconds{2};
-/// A busy agent may be later than that. But the other agents wait only six seconds for a replica that starts.
+/// An expected agent gets more time, because it may be busy. The other agents wait only six seconds for the replica.
 constexpr duration expected_arrival_max = std::chrono::seconds{5};
 constexpr duration arrival_wait_max = std::chrono::seconds{15};
 

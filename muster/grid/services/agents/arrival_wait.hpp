@@ -7,11 +7,12 @@
 
 namespace muster::agents {
 
-/// How long a replica that has started waits for the agents that were alive before. An earlier answer would make
+/// Computes how long a starting replica waits for the agents that were alive before. An earlier answer would make
 /// proxies drop healthy instances.
 class arrival_wait {
  public:
-  /// All agents look for the replica by `from`. Others than the `expected` ones may come, and those may have died.
+  /// By the time `from`, all agents are trying to connect. `expected` is only a hint: those agents may have died, and
+  /// others may arrive.
   arrival_wait(instant from, std::set<std::string> expected);
 
   void handle_arrival(const std::string& agent, instant now);

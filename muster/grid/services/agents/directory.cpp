@@ -8,9 +8,10 @@
 namespace muster::agents {
 namespace {
 
-/// Each session has its own rhythm of pings, so one cut silences them over a second.
+/// Losses within this time count as simultaneous. The sessions' pings are not aligned, so one partition takes up to a
+/// second to silence them all.
 constexpr duration loss_gap_max = std::chrono::seconds{2};
-/// After a cut, the other machines return one by one.
+/// After a partition, the other machines return one by one.
 constexpr duration return_time_max = std::chrono::seconds{5};
 constexpr duration removal_retry_interval = std::chrono::seconds{1};
 
@@ -77,7 +78,7 @@ void directory::restore(const std::string& agent, instant now) {
   auto& [known, shown] = hidden.mapped();
   if (known.is_silent) ++silent_count_;
   shown_.put(agent, std::move(shown));
-  // It goes again unless it also answers its pings.
+  // The agent is removed again unless it also answers its pings.
   set_deadline(agent, agents_.emplace(agent, std::move(known)).first->second, now + grace);
 }
 
@@ -93,7 +94,7 @@ void directory::forget(const std::string& agent) {
 }
 
 void directory::note_presence(const std::string& agent, const entry& known) {
-  // Another server is missed as a replica.
+  // Do not track another server agent here. If it fails, it is reported as a missing replica.
   const bool is_gone = known.is_leaving || (known.host.role == catalog::host_role::server && agent != own_name_);
   const auto otherwise = known.is_silent ? presence::lost : presence::heard;
   presence_changes_.push_back({agent, is_gone ? presence::gone : otherwise});
@@ -104,7 +105,7 @@ void directory::handle_silence(const std::string& agent, bool is_silent, instant
   const auto found = agents_.find(agent);
   if (found == agents_.end()) return;
   auto& known = found->second;
-  // An agent that has said farewell has not failed, even if the end of its session gets lost.
+  // An agent that has announced its shutdown has not failed, even if the end of its session gets lost.
   if (is_silent && known.is_leaving) return begin_grace(agent, known, now);
   set_silent(agent, known, is_silent, now);
   is_silent ? note_missed_pings(agent, now) : set_deadline(agent, known, instant_never);
@@ -213,7 +214,7 @@ void directory::remove(const std::string& agent) {
   if (known.has_session) hidden_.try_emplace(agent, known, *shown_.get(agent));
   shown_.erase(agent);
   MUSTER_INVARIANT(shown_.size() == agents_.size() && silent_count_ <= agents_.size(), "each known agent is shown");
-  // An operator who removes the lost machines says that they are dead.
+  // If an operator removes the lost machines, they are really dead, and this replica is not partitioned.
   if (lost_together_.erase(agent) != 0 && lost_together_.size() < 2) is_cut_off_ = false;
   events_.push_back(event{severity::info, known.is_leaving ? "agent_left" : "agent_removed"}.with("node", agent));
 }

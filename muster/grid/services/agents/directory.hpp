@@ -17,8 +17,8 @@
 
 namespace muster::agents {
 
-/// What the agents have reported to one replica. Nothing of it is stored or replicated: each agent tells each replica
-/// itself. Sans-IO, and owned by one strand.
+/// Holds the agents' reports at one replica, and tracks which agents are alive. Nothing is stored or replicated,
+/// because each agent reports to every replica. Sans-IO, and owned by one strand.
 class directory {
  public:
   /// After its session has closed, an agent has this long to come back before anything changes.
@@ -41,15 +41,15 @@ class directory {
   void await_agents(arrival_wait wait) { wait_ = std::move(wait); }
   [[nodiscard]] bool awaits_agents() const noexcept { return wait_.has_value(); }
 
-  /// By the agents' names.
+  /// Each agent's host and instances, by the agent's name.
   [[nodiscard]] const catalog::named_map<catalog::hosted>& current() const noexcept { return shown_; }
   [[nodiscard]] std::size_t agents_heard() const noexcept { return agents_.size() - silent_count_; }
   [[nodiscard]] std::vector<std::string> names_heard() const;
   /// See `attendance::digest`.
   [[nodiscard]] std::uint64_t digest() const;
   [[nodiscard]] machine_stamp stamp_of(const std::string& agent) const;
-  /// The replica has lost several machines at once, without a farewell or a closed connection, and hears no other. It
-  /// is then more likely cut off than the last one alive, and removes no agent by itself.
+  /// Whether this replica is probably partitioned: several machines have stopped answering at once, without a shutdown
+  /// or a closed connection, and no other machine answers. In that state, it removes no silent agent automatically.
   [[nodiscard]] bool is_cut_off() const noexcept { return is_cut_off_; }
   [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
   [[nodiscard]] std::vector<presence_change> poll_presence() { return std::exchange(presence_changes_, {}); }
@@ -62,7 +62,7 @@ class directory {
     bool has_session{true};
     bool is_silent{false};
     bool is_leaving{false};
-    instant deadline{instant_never};  ///< of the grace, or of the removal of a silent agent
+    instant deadline{instant_never};  ///< when the grace period ends, or a silent agent is removed
   };
 
   /// Shows the agent again if it was removed while its session lasted.
@@ -79,12 +79,13 @@ class directory {
   duration remove_after_;
   std::string own_name_;
   std::map<std::string, entry> agents_;
-  /// Removed for their silence, while their sessions last. If one is heard again, it reports only what has changed.
+  /// Silent agents that were removed, but still have a session. Their state is kept, because an agent that answers
+  /// again reports only its changes.
   std::map<std::string, std::pair<entry, catalog::hosted>> hidden_;
   std::set<std::pair<instant, std::string>> deadlines_;
   std::size_t silent_count_{0};
   catalog::named_map<catalog::hosted> shown_;
-  std::set<std::string> lost_together_;  ///< the machines that have last missed their pings
+  std::set<std::string> lost_together_;  ///< the latest group of machines that missed their pings together
   instant last_loss_at_{};
   bool is_cut_off_{false};
   instant cut_off_ends_at_{instant_never};

@@ -22,7 +22,7 @@ void feed::handle(link_id link, const change_topics& message) {
     if (topics.erase(topic) != 0) drop_topic(link, topic);
   }
   for (const auto& topic : message.added) {
-    // An agent that keeps the limits follows `everything` instead.
+    // Ignore topics beyond the limits. A correct agent subscribes to `everything` instead.
     const auto named_topics = topics.size() - topics.count(std::string{everything});
     const bool is_allowed = topic == everything || (named_topics < topics_max && topic.size() <= topic_bytes_max);
     if (is_allowed && topics.insert(topic).second) new_followers_[topic].insert(link);
@@ -71,7 +71,8 @@ std::vector<outgoing> feed::poll_messages(const services::view& view, const dire
                                           const grid_facts& facts) {
   MUSTER_INVARIANT(view.index >= view_.index, "a replica's view only advances");
   const auto before = std::exchange(view_, view);
-  // An agent ignores the topics' word of a machine until a testimony has settled its doubt, so that comes first.
+  // Send testimonies first: an agent ignores topic updates about a machine in doubt until a testimony settles the
+  // doubt.
   testify(before, reports);
   if (before.index != view.index) send_changes(before, reports);
   if (facts != facts_) send(subscribers_, facts_ = facts);

@@ -9,8 +9,8 @@
 
 namespace muster::agents {
 
-/// Keeps the agents that have chosen this replica as their source up to date, and those that inquire about a
-/// machine. Each change is encoded once, however many follow it. Sans-IO, and owned by one strand.
+/// Sends changes of the services to the agents that use this replica as their source, and to agents that inquire about
+/// a machine. Each change is encoded once for all its subscribers. Sans-IO, and owned by one strand.
 class feed {
  public:
   void handle(link_id link, const subscribe& message);
@@ -18,14 +18,13 @@ class feed {
   void handle(link_id link, const sync_mark& message) { marks_.emplace_back(link, message); }
   void handle(link_id link, const unsubscribe& message);
   void handle(link_id link, const change_inquiries& message);
-  /// The agent has sent a `versioned_report`.
+  /// Sends `stamped_update` on this link from now on. Call it when the agent has sent a `versioned_report`.
   void use_stamps(link_id link) { stamped_.insert(link); }
   [[nodiscard]] bool uses_stamps(link_id link) const { return stamped_.contains(link); }
   /// The agent's session has ended.
   void forget(link_id link);
 
-  /// Returns the changes since the last call, and then the answers to the messages since. The view must show these
-  /// reports.
+  /// Returns the changes since the last call, followed by the answers to new messages. `view` must include `reports`.
   [[nodiscard]] std::vector<outgoing> poll_messages(const services::view& view, const directory& reports,
                                                     const grid_facts& facts);
 
@@ -48,10 +47,10 @@ class feed {
   services::view view_;
   grid_facts facts_;
   std::map<link_id, std::set<std::string>> topics_of_;
-  // These have got the whole state, and get its changes.
+  // The links that have received the full state, and now get its changes.
   link_set subscribers_;
   std::map<std::string, link_set, std::less<>> followers_;
-  // These await the whole state.
+  // The links that still wait for the full state.
   link_set new_subscribers_;
   std::map<std::string, link_set, std::less<>> new_followers_;
   link_set stamped_;

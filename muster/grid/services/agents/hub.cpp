@@ -7,7 +7,7 @@
 namespace muster::agents {
 namespace {
 
-/// A census goes to all agents, so a thousand arrivals must not cause a thousand.
+/// Limits the rate of censuses. Each goes to all agents, so one for each arriving agent would be too many.
 constexpr duration census_interval = std::chrono::seconds{1};
 /// At each change of the master, replicas are outdated for a moment.
 constexpr duration standing_delay = std::chrono::seconds{1};
@@ -152,7 +152,8 @@ void hub::send_census(const census& current, instant now) {
     const attendance present{directory_.digest(), directory_.is_cut_off()};
     if (std::exchange(attendance_, present) != present) for_attendance = all_links();
   }
-  // A newcomer gets what all have got. If its own differed, nothing might ever correct it.
+  // A new agent gets the last broadcast values. Only changes to those are sent, so other values might never be
+  // corrected.
   std::erase_if(for_attendance, [this](link_id link) { return !feed_.uses_stamps(link); });
   if (!for_attendance.empty()) ready_.messages.push_back({std::move(for_attendance), encode(attendance_)});
   if (!for_census.empty()) ready_.messages.push_back({std::move(for_census), encode(census_)});

@@ -20,8 +20,8 @@ namespace muster::agents {
 /// `poll_ready` with that view.
 class hub {
  public:
-  /// The agent has sent an HTTP request, or has lost interest in it. A `http_cancel` with the id 0 stands for all
-  /// requests of the link.
+  /// The agent has sent an HTTP request, or has cancelled one. A `http_cancel` with the id 0 stands for all requests of
+  /// the link.
   struct tunnel_event {
     link_id link;
     std::variant<http_call, http_cancel> content;
@@ -38,13 +38,13 @@ class hub {
   explicit hub(const config::service_settings& settings, std::string own_name = {})
       : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after, std::move(own_name)} {}
 
-  /// The replica begins to serve. Agents may be on their way, unless it has just founded the grid. Until
+  /// The replica begins to serve. It waits for agents to connect, unless it has just bootstrapped the grid. Until
   /// `old_sessions_end` they may not have noticed that the replica's machine has lost power. See `arrival_wait`.
   void handle_serving(bool is_new_grid, instant now, instant old_sessions_end, std::set<std::string> expected);
   void handle_session(const session_event& happened, instant now);
   /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
-  /// See `standing`. The agents learn of it only if it lasts.
+  /// Sets whether this replica is stale; see `standing`. The agents are told only if it stays stale for a while.
   void handle_standing(bool is_outdated, instant now);
   void handle_tick(instant now) { directory_.handle_tick(now); }
   void forget(const std::string& agent) { directory_.forget(agent); }
@@ -63,7 +63,7 @@ class hub {
 
   [[nodiscard]] result<void> receive(const std::string& agent, session& from, byte_view content, instant now);
   void end_session(const std::string& agent, const session& ended, instant now);
-  /// The attendance goes with it.
+  /// Also sends the `attendance`.
   void send_census(const census& current, instant now);
   void send_standing(instant now);
   [[nodiscard]] bool has_urgent_news(bool knows_services) const;
@@ -73,10 +73,10 @@ class hub {
   directory directory_;
   feed feed_;
   std::map<std::string, session> sessions_;  ///< by the agents' names
-  std::vector<link_id> newcomers_;           ///< these have got no census yet
-  census census_;                            ///< the last one that all have got
-  attendance attendance_;                    ///< likewise
-  standing standing_;                        ///< likewise
+  std::vector<link_id> newcomers_;           ///< the links that have received no census yet
+  census census_;                            ///< as last sent to all agents
+  attendance attendance_;                    ///< as last sent to all agents
+  standing standing_;                        ///< as last sent to all agents
   instant outdated_from_{instant_never};
   instant next_census_{};
   bool is_census_due_{false};

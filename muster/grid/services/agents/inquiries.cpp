@@ -10,12 +10,13 @@
 namespace muster::agents {
 namespace {
 
-/// A replica that is cut off loses the first machine up to a second before the last one.
+/// How long a replica needs to notice that it is partitioned. It loses the machines over a period of up to a second.
 constexpr duration cut_off_notice_time = std::chrono::milliseconds{1500};
 constexpr duration witness_wait_max = std::chrono::seconds{6};
-/// No replica shows a dead incarnation as heard for so long. So this one lives, and its machine's clock was set back.
+/// No replica reports a dead incarnation as heard for this long. So a lower incarnation that lasts longer is alive, and
+/// its machine's clock was set back.
 constexpr duration incarnation_proof_time = std::chrono::seconds{10};
-/// Replicas notice an agent's arrival or failure at different times, and tell their attendance once a second.
+/// Digests may differ briefly: replicas notice an arrival or failure at different times, and report once a second.
 constexpr duration roll_call_delay = std::chrono::seconds{2};
 constexpr duration roll_call_delay_max = std::chrono::seconds{15};
 /// If the source lacks more machines than this, another replica is about to replace it.

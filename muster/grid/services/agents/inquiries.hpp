@@ -11,11 +11,13 @@
 
 namespace muster::agents {
 
-/// Settles the doubts of a `mirror`. It asks each replica that could be the source, a *witness*, about these machines,
-/// and shows the newest state that any of them hears. Sans-IO, and owned by one strand.
+/// Settles the doubts of a `mirror`: checks with other replicas before a machine counts as failed. It asks each
+/// *witness*, a replica that could be the source, about the machines in doubt. It then shows the newest state from any
+/// witness that still hears the machine. Sans-IO, and owned by one strand.
 ///
-/// A source says nothing of a machine that it has removed or never heard. So if a witness hears other agents than the
-/// source does, both are asked for their rolls, and the machines that the source lacks are doubted too.
+/// A source sends nothing about a machine that it has removed or never heard. So if a witness and the source hear
+/// different agents, both are asked for their *rolls*, the lists of those agents. The machines that the source lacks
+/// are then in doubt too.
 class inquiries {
  public:
   inquiries(agents::mirror& mirror, const source_choice& replicas) : mirror_{mirror}, replicas_{replicas} {}
@@ -31,20 +33,20 @@ class inquiries {
   using witness_list = std::map<link_id, std::uint64_t>;
   struct statement {
     machine_picture picture{};
-    instant since{};  ///< of this hearing and incarnation
+    instant since{};  ///< when the machine's hearing or incarnation last changed
     bool is_shown{false};
   };
   struct witness {
     std::set<std::string> asked{};
     std::map<std::string, statement> statements{};
-    std::optional<std::set<std::string>> heard{};  ///< its roll, until the source's has come
+    std::optional<std::set<std::string>> heard{};  ///< the witness's roll, kept until the source's roll arrives
   };
 
   /// Returns whether the doubt is settled.
   [[nodiscard]] bool decide(const std::string& machine, const witness_list& present, instant now);
   [[nodiscard]] bool accept_silence(const statement& of_source, bool is_only_witness, instant now);
   [[nodiscard]] bool is_recent_enough(const statement& heard, instant now);
-  /// Whether the time has come. If not, `advance` is called then.
+  /// Whether `time` has come. If not, schedules an `advance` for that time.
   [[nodiscard]] bool is_due(instant time, instant now);
   void call_rolls(const witness_list& present, instant now, std::vector<outgoing>& messages);
   void ask(link_id link, std::vector<outgoing>& messages);
@@ -52,7 +54,7 @@ class inquiries {
   agents::mirror& mirror_;
   const source_choice& replicas_;
   std::map<link_id, witness> witnesses_;
-  witness_list differences_;  ///< between the digests of each witness and the source, unless they are equal
+  witness_list differences_;  ///< the XOR of each witness's digest with the source's, where they differ
   instant roll_call_at_{instant_never};
   instant roll_call_latest_{instant_never};
   instant deadline_{instant_never};

@@ -14,7 +14,8 @@ stored_knowledge knowledge::to_store(std::int64_t wall_clock_ms, instant now) co
   for (const auto& outline : followed.outlines) out.outlines.changed.push_back(outline.value);
   for (const auto& topic : topics) out.topics.push_back(topic.name);
   for (const auto& stamp : stamps) out.content.stamps.push_back(stamp.value);
-  // No source would bring the rest up to date. It belongs to this agent, or to machines in doubt.
+  // Store only subscribed topics, because no source would update the other entries. Those belong to this agent, or to
+  // machines in doubt.
   if (topics.get(everything) == nullptr) {
     for (const auto& service : picture.services.by_name) {
       if (topics.get(service.name) == nullptr) followed.by_name.erase(service.name);

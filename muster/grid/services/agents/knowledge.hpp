@@ -12,24 +12,24 @@ namespace muster::agents {
 /// Whether an agent can answer a read. From best to worst.
 enum class coverage : std::uint8_t {
   known,
-  awaited,  ///< a replica will tell soon
-  unknown,  ///< no replica is there to tell
+  awaited,  ///< a replica will send the data soon
+  unknown,  ///< the data is missing, and no replica is available
 };
 
 /// What an agent knows at one moment. It is immutable, so any thread may read it.
 struct knowledge {
   services::picture picture{};
-  catalog::named_map<bool> topics{};          ///< those of which the picture has all instances
-  std::shared_ptr<const grid_facts> facts{};  ///< null until a replica has sent them, and the outlines
+  catalog::named_map<bool> topics{};          ///< the topics for which `picture` has all instances
+  std::shared_ptr<const grid_facts> facts{};  ///< null until a replica has sent the facts and the outlines
   bool has_source{false};                     ///< otherwise the picture is stale
   bool is_starting{true};                     ///< the agent has had no time yet to find a replica
-  bool follows_everything{false};             ///< and will go on, whether or not anybody wants it
-  instant last_contact{};                     ///< with a source; up to date only without one
+  bool follows_everything{false};             ///< the agent stays subscribed to `everything`, even without callers
+  instant last_contact{};  ///< the last contact with a source; valid only while `has_source` is false
   catalog::named_map<machine_stamp> stamps{};
   std::string source_name{};
-  bool is_cut_off{false};   ///< its last source was
-  bool is_withheld{false};  ///< it comes from the disk and may be old, so callers wait a moment for a replica
-  bool is_outdated{false};  ///< its source is, so a service that it lacks may well exist
+  bool is_cut_off{false};   ///< the last source was partitioned
+  bool is_withheld{false};  ///< the data comes from the disk and may be old, so callers wait a moment for a replica
+  bool is_outdated{false};  ///< the source is stale, so a service that it lacks may still exist
 
   [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr && !is_withheld); }
   /// Without a replica, the agent's own instances of a service are better than no answer.

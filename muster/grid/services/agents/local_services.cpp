@@ -112,7 +112,8 @@ void local_services::handle_edit(ticket caller, catalog::service_edit edit, std:
 }
 
 local_services::batch* local_services::batch_for(const services::proposal& proposed, const result<void>& applied) {
-  // A repeated edit changes nothing, but what it repeats may not be on the disk yet. A repeated removal finds nothing.
+  // A retried edit changes nothing, and a retried removal gets `not_found`. Both must wait until the original is on
+  // disk.
   if (!applied && !(applied.error().code == errc::not_found && services::is_removal(proposed.edit))) return nullptr;
   const auto* lost_check = applied ? nullptr : std::get_if<catalog::remove_check>(&proposed.edit);
   const auto had_check = [&](const auto& entry) { return entry.second && entry.second->find_check(lost_check->id); };
@@ -123,7 +124,7 @@ local_services::batch* local_services::batch_for(const services::proposal& propo
   return nullptr;
 }
 
-/// It must run before each edit. Otherwise the result of a probe could reach a later check with the same id.
+/// Call this before each edit. Otherwise the result of a probe could reach a later check with the same id.
 void local_services::apply_proposals(std::int64_t wall_clock_ms, instant now) {
   auto effects = monitor_.poll_ready();
   for (const auto& proposed : effects.proposals) (void)apply(proposed, wall_clock_ms, now);
@@ -187,22 +188,22 @@ void local_services::handle_stored(const result<void>& outcome, instant now) {
   if (outcome && written) {
     stored_ = *std::move(written);
   } else {
-    // The later edits may rest on those that have failed, so they fail too.
+    // The later edits may depend on those that have failed, so they fail too.
     done.callers.insert(done.callers.end(), waiting_.callers.begin(), waiting_.callers.end());
     if (waiting_.defined) done.defined = std::move(waiting_.defined);
     done.before.merge(std::exchange(waiting_, {}).before);
-    take_back(done);
+    roll_back(done);
     monitor_.handle_state(current_, /*is_master=*/true, now);
     retry_at_ = now + write_retry_delay;
   }
   for (const auto caller : done.callers) ready_.answers.emplace_back(caller, outcome);
 }
 
-void local_services::take_back(const batch& failed) {
+void local_services::roll_back(const batch& failed) {
   if (failed.before.empty()) return;
   const auto latest = current_;
   auto& tables = catalog::state_editor{current_}.services();
-  // A check may have moved to another instance, so all go before any returns.
+  // A check may have moved to another instance, so erase all edited instances before restoring any.
   for (const auto& [id, record] : failed.before) tables.erase(id);
   for (const auto& [id, record] : failed.before) {
     if (!record) continue;
@@ -214,7 +215,7 @@ void local_services::take_back(const batch& failed) {
     }
     put_record(current_, std::move(restored));
   }
-  // The files' definitions have been granted, and those of the edited instances have just been undone with them.
+  // The rollback may also have undone definitions from files, which were already accepted. Apply them again.
   if (const auto defined = failed.defined ? define(*failed.defined) : result<void>{}; !defined) {
     ready_.events.push_back(event{severity::error, "definitions_lost"}.with("message", defined.error().message));
   }

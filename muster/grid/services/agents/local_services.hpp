@@ -25,10 +25,10 @@ struct stored_change {
 /// What an agent finds on its disk.
 struct stored_services {
   std::vector<catalog::registration> records{};
-  bool is_from_earlier_boot{false};  ///< the programs have ended since, so the results of their checks are void
+  bool is_from_earlier_boot{false};  ///< the machine has rebooted, so the stored check results are invalid
 };
 
-/// What takes all instances of an agent out of service. It is not stored.
+/// Conditions of the machine that take all of the agent's instances out of service. They are not stored.
 struct machine_state {
   bool is_drained{false};
   bool has_lost_address{false};
@@ -38,8 +38,8 @@ struct machine_state {
 
 /// The instances and checks that were registered at one agent, with their health. Sans-IO, and owned by one strand.
 ///
-/// An edit shows at once, and is answered when it is on the disk. If the disk refuses, the edit is taken back. A change
-/// of health never waits for the disk, and is never taken back. Nor is what files define.
+/// An edit is visible immediately, but is answered only when it is on disk. If the write fails, the edit is rolled
+/// back. Health changes and definitions from files never wait for the disk, and are never rolled back.
 class local_services {
  public:
   struct ready {
@@ -55,7 +55,7 @@ class local_services {
 
   /// The edit's checks must have their origins. Fails like `catalog::apply_at_agent`, or with the disk's error.
   void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
-  /// Replaces all that files have defined, or fails and changes nothing. Each edit registers an instance or a check.
+  /// Replaces all definitions from files, or fails and changes nothing. Each edit registers an instance or a check.
   [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
                                                 instant now);
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
@@ -67,7 +67,7 @@ class local_services {
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
 
-  /// As others may see it, and as of the last `poll_ready`.
+  /// The host and its instances as of the last `poll_ready`, without the checks' requests, which may hold secrets.
   [[nodiscard]] const catalog::hosted& shown() const noexcept { return shown_; }
 
  private:
@@ -80,15 +80,16 @@ class local_services {
     std::vector<ticket> callers;
     /// By id, each edited instance as it was before. Null if it did not exist.
     std::map<std::string, std::shared_ptr<const catalog::registration>> before;
-    std::optional<definitions> defined;  ///< the last ones that have come since the previous write began
+    /// The latest definitions from files, if any came since the previous write began.
+    std::optional<definitions> defined;
   };
 
   [[nodiscard]] result<void> apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now);
   void apply_proposals(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] result<void> define(definitions wanted);
-  /// The write that decides whether the edit has reached its goal. Null if the outcome is certain.
+  /// The write for which the edit's answer must wait. Null if the outcome is already certain.
   [[nodiscard]] batch* batch_for(const services::proposal& proposed, const result<void>& applied);
-  void take_back(const batch& failed);
+  void roll_back(const batch& failed);
   void begin_write(instant now);
   void show_changes();
   void show_host();

@@ -19,7 +19,8 @@ namespace muster::agents {
 using node_protocol::link_id;
 using node_protocol::session_event;
 
-/// A *topic* is what an agent follows: the name of a service in lower case, or this for all services and hosts.
+/// A *topic* is what an agent subscribes to: usually a service's name in lower case. This one has all services and
+/// hosts.
 inline constexpr std::string_view everything{};
 /// The topic of the hosts without their instances. No service has this name.
 inline constexpr std::string_view all_hosts{"\n"};
@@ -51,16 +52,17 @@ struct versioned_report {
   machine_report report{};
 };
 
-/// The replica gives its `testimony` about each added machine, and then about each change of it.
+/// Subscribes to single machines. The replica sends a `testimony` for each added machine, and another after each
+/// change.
 struct change_inquiries {
   std::vector<std::string> dropped{};
   std::vector<std::string> added{};
 };
 
-/// The replica answers with its `roll`.
+/// Asks which agents the replica hears. The replica answers with its `roll`.
 struct roll_call {};
 
-/// The agent stops. Unless it is back soon, its instances go instead of turning critical.
+/// Announces a graceful shutdown. Unless the agent returns soon, its instances are removed instead of turning critical.
 struct farewell {};
 
 // --- From an agent to its *source*, the one replica from which it reads ---
@@ -75,7 +77,7 @@ struct change_topics {
   std::vector<std::string> added{};
 };
 
-/// The replica returns it once its view shows the earlier reports, and it has sent what they have changed.
+/// A barrier. The replica echoes it once its view includes all earlier reports, and it has sent the resulting updates.
 struct sync_mark {
   std::uint64_t number{0};
 };
@@ -105,7 +107,7 @@ struct rejection {
   std::string reason{};
 };
 
-/// What agents choose their source by.
+/// A summary of the replica's state, by which agents choose their source.
 struct census {
   std::uint64_t agents_heard{0};
   bool knows_services{false};
@@ -115,14 +117,14 @@ struct census {
   friend bool operator==(const census&, const census&) = default;
 };
 
-/// What the replica knows of itself, and the agent's node may not. Needs `version_with_standing`.
+/// Tells the agent whether the replica is stale, which the agent's node may not know. Needs `version_with_standing`.
 struct standing {
   bool is_outdated{false};  ///< see `replication::replica::is_outdated`
 };
 
 struct attendance {
-  /// The exclusive or of a hash of each agent that the replica hears. So the difference between two replicas stays the
-  /// same when other agents come or go.
+  /// The XOR of the name hashes of all agents that the replica hears. So the XOR of two replicas' digests does not
+  /// change when both gain or lose the same agent.
   std::uint64_t digest{0};
   bool is_cut_off{false};  ///< see `directory::is_cut_off`
 
@@ -152,7 +154,7 @@ struct outline_update {
 };
 
 struct shown_instance {
-  std::string key{};  ///< in its service
+  std::string key{};  ///< identifies the instance within its service
   services::source source{};
   catalog::registration record{};
   services::verdict verdict{};
@@ -177,7 +179,7 @@ struct topic_update {
   std::vector<std::string> removed_hosts{};
 };
 
-/// From worst to best.
+/// The state of a replica's contact with an agent, from worst to best.
 enum class hearing : std::uint8_t {
   absent,
   silent,
@@ -185,7 +187,7 @@ enum class hearing : std::uint8_t {
   heard,
 };
 
-/// What a replica knows of an agent.
+/// An agent's liveness and version, as one replica sees them.
 struct machine_stamp {
   std::string name{};
   agents::hearing hearing{};
@@ -199,7 +201,8 @@ struct stamped_update {
   std::vector<machine_stamp> stamps{};  ///< of the machines that the update concerns, except the absent ones
 };
 
-/// One machine as a replica shows it. Any replica sends it, before the updates of topics that have the same cause.
+/// A replica's view of one machine, in answer to `change_inquiries`. It is sent before the topic updates for the same
+/// change, and may come from any replica.
 struct testimony {
   machine_stamp stamp{};
   topic_update update{};  ///< its topic is unused
@@ -226,13 +229,13 @@ using to_agent = std::variant<rejection, census, grid_facts, outline_update, top
 struct stored_knowledge {
   std::int64_t saved_at_ms{0};
   std::int64_t last_contact_ms{0};
-  bool is_handed_over{false};  ///< by a reload, so nothing has changed since
+  bool is_handed_over{false};  ///< saved by a reload, so the data is still current
   bool was_cut_off{false};
   std::map<std::string, std::int64_t> ttls{};  ///< the `services::ttl_remainders` of a reload
-  std::optional<grid_facts> facts{};           ///< without them, the agent has never heard of its grid
+  std::optional<grid_facts> facts{};           ///< empty if the agent has never reached a replica
   outline_update outlines{};
   std::vector<std::string> topics{};
-  stamped_update content{};  ///< of all these topics
+  stamped_update content{};  ///< the instances and hosts of `topics`
 };
 
 /// One encoded message for one or more links.
@@ -249,11 +252,10 @@ struct outgoing {
 [[nodiscard]] result<to_agent> decode_to_agent(byte_view input);
 [[nodiscard]] result<stored_knowledge> decode_stored_knowledge(byte_view input);
 
-/// The same in every release.
+/// Every release must compute the same hash.
 [[nodiscard]] std::uint64_t hash_of_name(std::string_view name);
 
-/// The host with the check `serfHealth`, by which Consul's clients know whether an agent is alive. It replaces
-/// an earlier one.
+/// Returns the host with a new check `serfHealth`, from which Consul's clients learn whether an agent is alive.
 [[nodiscard]] std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_heard);
 inline constexpr std::string_view presence_check_id = "serfHealth";
 

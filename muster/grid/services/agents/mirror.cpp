@@ -50,7 +50,7 @@ void mirror::drop_unwanted(instant now) {
     topic_update no_hosts{topic, /*is_whole=*/true};
     if (!knows(all_hosts)) update_hosts(no_hosts, /*stamped=*/nullptr);
   }
-  // A replica that lags has noticed that long before the next call.
+  // Keep a removed machine's stamp until the next call. By then, even a lagging replica has noticed the removal.
   const auto unused_before = std::exchange(unused_stamps_, {});
   for (const auto all = stamps_; const auto& stamp : all) {
     const auto& machine = stamp.name;

@@ -28,25 +28,25 @@ struct machine_picture {
 /// mirror then ignores what the source's topics say of that machine, until `inquiries` has settled the doubt.
 class mirror {
  public:
-  /// A topic is dropped when no caller has wanted it for so long. No blocking query waits as long.
+  /// How long a topic stays subscribed after its last read. This is longer than any blocking query.
   static constexpr duration topic_life = std::chrono::minutes{30};
 
   mirror(const catalog::hosted& local, std::int64_t wall_clock_ms) : editor_{wall_clock_ms}, own_{editor_, local} {}
   mirror(const mirror&) = delete;
   mirror& operator=(const mirror&) = delete;
 
-  /// Call it first.
+  /// Loads saved knowledge. Call it before any other function.
   void restore(stored_knowledge stored, instant now);
   void handle_want(const std::string& topic, instant now);
   void handle(const outline_update& update);
   void handle(stamped_update received);
-  /// From a replica of 0.3.0, whose word always counts.
+  /// Applies an update from a replica of 0.3.0. It has no stamps, so it is never doubted.
   void handle(topic_update update);
   void drop_unwanted(instant now);
 
-  /// The message for a new source. What is known stays until that source has replaced it.
+  /// Returns the subscription for a new source. The current data stays until that source has replaced it.
   [[nodiscard]] subscribe subscribe_again();
-  /// What the source has yet to hear.
+  /// Takes the subscription changes that have not been sent to the source yet.
   [[nodiscard]] change_topics poll_topic_changes() { return std::exchange(topic_changes_, {}); }
 
   void doubt(const std::string& machine);
@@ -56,7 +56,7 @@ class mirror {
   bool show(const machine_picture& picture, bool is_from_source);
   /// Keeps the instances of a machine that is in doubt, and makes them critical.
   void show_as_silent(const std::string& machine);
-  /// Follows the source again. It must have shown the machine last.
+  /// Ends the doubt, so that the source's updates apply again. The last `show` must have had the source's picture.
   void settle(const std::string& machine);
 
   [[nodiscard]] own_instances& own() noexcept { return own_; }
@@ -95,9 +95,10 @@ class mirror {
   change_topics topic_changes_;
   bool has_current_outlines_{false};
   catalog::named_map<machine_stamp> stamps_;
-  std::set<std::string> unused_stamps_;  ///< their machines were not shown at the last `drop_unwanted`
+  /// The machines that had a stamp but were not in the view at the last `drop_unwanted`.
+  std::set<std::string> unused_stamps_;
   std::set<std::string, std::less<>> doubts_;
-  std::set<std::string> new_doubts_;  ///< these begin after the current update
+  std::set<std::string> new_doubts_;  ///< the machines that are in doubt after the current update
 };
 
 }  // namespace muster::agents

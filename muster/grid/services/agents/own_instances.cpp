@@ -109,7 +109,7 @@ void own_instances::show_told(const services::place& at, const services::instanc
     auto judged = status;
     judged.condition.awaits_check &= (shown != nullptr ? *shown : told).verdict.status != health::passing;
     one = as_reported(std::move(one), judged);
-    // The replica will soon tell, and a caller should wait for that.
+    // The replica will soon send its own verdict, so callers should wait for it.
     one.verdict.can_wake = is_informed && one.verdict.status != health::passing;
   } else if (told.source == services::source::replicas) {
     one.verdict = {};

@@ -11,8 +11,8 @@
 
 namespace muster::agents {
 
-/// The part of an agent's view that shows its own machine, and is true without any replica. Sans-IO, and owned by one
-/// strand.
+/// The part of an agent's view that shows its own machine, and stays correct without any replica. Sans-IO, and owned by
+/// one strand.
 ///
 /// Registered instances come from the agent. A replica *tells* which instances are deployed here, and the agent's node
 /// knows whether they run.
@@ -23,10 +23,11 @@ class own_instances {
   void handle_local(const catalog::hosted& local);
   /// The claims of the view have changed.
   void handle_claims() { show_registered(/*before=*/nullptr); }
-  /// Ignores a registered instance.
+  /// Adds an instance that the source lists on this machine. Ignores registered instances, which the agent knows
+  /// itself.
   void handle_told(const services::place& at, services::instance told);
   void handle_untold(const services::place& at);
-  /// The source does not list it. If the source is outdated, it stays for as long as the node has its server.
+  /// Removes an instance that the source does not list. If the source is stale, keeps it while the node has its server.
   void handle_missing(const services::place& at);
   void handle_server(const node_protocol::server_status& status);
   void handle_source(bool has_source, bool is_outdated);
@@ -39,7 +40,7 @@ class own_instances {
   void show_told(const services::place& at, const services::instance& told);
 
   services::view_editor& editor_;
-  catalog::hosted own_;  ///< with the check of presence
+  catalog::hosted own_;  ///< includes the check `serfHealth`
   std::shared_ptr<const catalog::host> local_host_;
   std::map<services::place, services::instance> told_;
   std::map<std::string, node_protocol::server_status> servers_;  ///< by id

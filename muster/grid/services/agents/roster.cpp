@@ -8,10 +8,11 @@ namespace muster::agents {
 namespace {
 
 constexpr std::uint8_t roster_format = 1;
-/// Both kinds of agents together. A fleet that invents a name at each crash must not fill the memory.
+/// Counts present and lost agents. Machines that get a new name after each crash must not exhaust the memory.
 constexpr std::size_t roster_size_max = 40'000;
-/// An agent that has died around this replica's start is not lost at the other replicas at once.
-constexpr std::int64_t peer_word_period_ms = 60'000;
+/// How long after its start a replica adopts lost agents from its peers. They need time to notice an agent that died
+/// around that start.
+constexpr std::int64_t peer_adoption_period_ms = 60'000;
 constexpr std::int64_t sweep_interval_ms = 1000;
 
 }  // namespace
@@ -71,8 +72,8 @@ void roster::handle_wait_over(std::int64_t now_ms) {
 }
 
 void roster::handle_peer(const roster_summary& peer, std::int64_t now_ms) {
-  if (peer.started_ms != 0 && peer.started_ms < started_ms_ && now_ms < started_ms_ + peer_word_period_ms) {
-    // Only a replica that has run all the time knows that the stored agents which it does not miss are well or gone.
+  if (peer.started_ms != 0 && peer.started_ms < started_ms_ && now_ms < started_ms_ + peer_adoption_period_ms) {
+    // A peer that ran throughout this replica's downtime knows all lost agents, so its list replaces the stored one.
     if (peer.started_ms < stored_ms_ && peer.lost.size() < roster_summary::names_max) {
       for (const auto& agent : std::exchange(only_stored_, {})) erase(agent);
     }

@@ -27,17 +27,17 @@ using lost_agents = catalog::named_map<std::int64_t>;
 struct roster_summary {
   static constexpr std::size_t names_max = 64;
 
-  std::int64_t started_ms{0};  ///< of the replica's process; 0 if it keeps no roster
+  std::int64_t started_ms{0};  ///< when the replica's process started; 0 if it keeps no roster
   std::map<std::string, std::int64_t> lost{};
-  std::vector<std::string> forgotten{};  ///< an operator has lately removed these at this replica
+  std::vector<std::string> forgotten{};  ///< the agents that an operator has recently removed at this replica
 
   friend bool operator==(const roster_summary&, const roster_summary&) = default;
 };
 
-/// The agents that belong to the grid, and which of them are *lost*: gone without a farewell. Unlike the `directory`,
-/// it outlasts the replica's process. Each replica watches the agents itself. Only after a restart does it take the
-/// word of a replica that has run for longer, because that one knows what has happened meanwhile. Sans-IO, and owned by
-/// one strand. All times are those of the wall clock.
+/// Tracks the agents that belong to the grid, and which of them are *lost*: gone without a graceful shutdown. Unlike
+/// the `directory`, it survives a restart. Each replica watches the agents itself. Only after a restart does it adopt
+/// the list of a replica that has run for longer, which knows what happened in the meantime. Sans-IO, and owned by one
+/// strand. All times are wall-clock times.
 class roster {
  public:
   /// `stored` is an earlier result of `encode`. Anything else gives an empty roster.
@@ -47,13 +47,13 @@ class roster {
   /// The replica has waited for the agents. The stored ones that it has not heard are lost.
   void handle_wait_over(std::int64_t now_ms);
   void handle_peer(const roster_summary& peer, std::int64_t now_ms);
-  /// An operator's order. It also holds for the other replicas.
+  /// Forgets an agent at an operator's request. The other replicas learn of it from the `summary`.
   void forget(const std::string& agent, std::int64_t now_ms);
   /// Drops the agents that have been lost for `forget_after`.
   void handle_tick(std::int64_t now_ms);
 
   [[nodiscard]] const lost_agents& lost() const noexcept { return lost_; }
-  /// The stored agents that were well, and of which this process has had no word.
+  /// The agents that were alive according to the stored roster, and about which this process has no news yet.
   [[nodiscard]] std::set<std::string> expected() const;
   [[nodiscard]] roster_summary summary() const;
   [[nodiscard]] bytes encode(std::int64_t now_ms) const;
@@ -69,7 +69,8 @@ class roster {
   std::int64_t stored_ms_{0};  ///< when the stored roster was written
   std::set<std::string> present_;
   lost_agents lost_;
-  std::set<std::string> only_stored_;  ///< those of both sets of which this process has had no word
+  /// The agents in `present_` or `lost_` that are known only from the stored roster.
+  std::set<std::string> only_stored_;
   std::vector<std::pair<std::string, std::int64_t>> forgotten_;  ///< with the time; the newest is last
   std::int64_t next_sweep_ms_{0};
   std::uint64_t version_{1};

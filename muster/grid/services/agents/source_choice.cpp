@@ -9,11 +9,11 @@
 namespace muster::agents {
 namespace {
 
-/// A replica that is heard again may have been cut off, and then it takes the other agents for dead. They return within
-/// a second or two, and each rise of its census prolongs the probation.
+/// How long a returning replica may not be the source. After a partition, it considers the other agents dead. They
+/// reconnect within a second or two, and each rise of its agent count extends the probation.
 constexpr duration probation = std::chrono::seconds{2};
 constexpr duration probation_max = std::chrono::seconds{5};
-/// The replicas notice an agent's failure at slightly different times. That must not make all agents move.
+/// The replicas notice an agent's failure at slightly different times. That must not make all agents switch sources.
 constexpr duration switch_delay = std::chrono::seconds{3};
 constexpr duration new_source_time = std::chrono::seconds{6};
 constexpr duration reload_return_time = std::chrono::seconds{5};
@@ -84,7 +84,7 @@ bool source_choice::advance(instant now) {
   }
   is_source_heard_ = has_choice;
   MUSTER_INVARIANT(!is_source_heard_ || source_, "an agent that has a choice has a source");
-  // After a cut, the other machines return one by one.
+  // After a partition, the other machines return one by one.
   const bool is_own_in_company = is_source_own() && replicas_.at(*source_).counted.agents_heard > 1;
   if (is_own_in_company && is_source_doubted()) {
     lone_doubt_ends_at_ = std::min(lone_doubt_ends_at_, switches ? now : now + probation_max);

@@ -19,12 +19,12 @@ class source_choice {
   source_choice(std::string own_name, std::uint64_t seed, instant now)
       : own_name_{std::move(own_name)}, seed_{seed}, last_contact_{now} {}
 
-  /// The agent's own replica has just started, so it cannot tell whether it is cut off. It counts as cut off until it
-  /// hears another machine, or until `end`.
+  /// Treats the agent's own replica as partitioned until it hears another machine, or until `end`. A replica that has
+  /// just started cannot detect a partition itself.
   void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
-  /// `can_testify` means that it knows `version_with_witnesses`.
+  /// `can_testify` means that the replica's protocol version is at least `version_with_witnesses`.
   void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
-  // The agent's node judges which replicas are heard and believed.
+  // The agent's node decides which replicas are silent or stale, and reports that through the next three functions.
   void handle_silent(link_id link, instant now);
   void handle_responsive(link_id link, instant now);
   void handle_outdated(link_id link, bool is_outdated) { replicas_.at(link).lacks_changes = is_outdated; }
@@ -45,13 +45,13 @@ class source_choice {
   [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
   /// The replicas that could be the source, and can testify, with the digests of their attendance.
   [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
-  /// Whether a replica that is no witness now may soon be one, because it is starting or has just returned.
-  /// This counts only while the source is new. An older one has seen a machine go if it lacks it.
+  /// Whether another replica may soon become a witness, because it is starting or has just returned. Always false once
+  /// the source is no longer new: if an established source lacks a machine, it has seen that machine leave.
   [[nodiscard]] bool awaits_witness(instant now) const;
-  /// Until when the present witnesses are probably not all: a replica is heard but cannot serve yet, or sessions are
-  /// just opening.
+  /// The time until which more witnesses are likely to appear, because a replica is heard but cannot serve yet, or
+  /// sessions are just opening.
   [[nodiscard]] instant witnesses_due_at(instant now) const;
-  /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
+  /// The current source. A silent source is kept if there is no alternative, but must be chosen again when it returns.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// As of the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
@@ -76,7 +76,7 @@ class source_choice {
     std::uint64_t lot{0};
     bool can_testify{false};
     bool is_silent{false};
-    bool lacks_changes{false};  ///< that the node has seen
+    bool lacks_changes{false};  ///< the node has seen changes that this replica lacks
     standing told{};
     census counted{};
     attendance present{};
@@ -102,7 +102,7 @@ class source_choice {
   instant next_change_at_{instant_never};  ///< when a replica may begin or cease to serve
   instant lone_doubt_ends_at_{instant_never};
   instant source_is_new_until_{};
-  instant may_return_until_{};  ///< the replica whose session has closed last
+  instant may_return_until_{};  ///< until when the replica whose session closed last is expected back
   instant last_contact_;
   instant switch_at_{instant_never};  ///< set while another replica is better
 };

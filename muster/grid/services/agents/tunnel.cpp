@@ -7,7 +7,7 @@ namespace muster::agents {
 namespace {
 
 constexpr std::size_t calls_max = 1024;
-/// A replica that has restarted waits at least two seconds for its agents.
+/// How long a request waits for a source. A replica that has restarted first waits at least two seconds for its agents.
 constexpr duration source_wait_max = std::chrono::seconds{6};
 /// A replica that stops refuses requests a moment before it closes its sessions.
 constexpr duration repeat_delay = std::chrono::milliseconds{500};
@@ -58,7 +58,7 @@ tunnel::ready tunnel::poll_ready(instant now) {
 bool tunnel::advance(call& open, instant now) {
   const auto id = open.request.id;
   if (open.sent_to) {
-    // A silent replica may never answer. It need not be the source.
+    // Wait only while the replica that got the request is heard. That replica may no longer be the source.
     if (replicas_.is_heard(*open.sent_to)) return true;
     cancel_at_replica(open);
     if (!std::exchange(open.may_repeat, false)) {

@@ -9,10 +9,10 @@
 
 namespace muster::agents {
 
-/// The HTTP requests that an agent passes to its source. Sans-IO, and owned by one strand.
+/// Forwards HTTP requests from an agent to its source. Sans-IO, and owned by one strand.
 ///
-/// A request waits for a source for some seconds after the agent's start or its last contact, so a reload of either
-/// side fails none. A `GET` whose replica is lost, or says that it is unavailable, is repeated once.
+/// For some seconds after the agent's start or its last contact, requests wait for a source. So a reload of either side
+/// fails no request. A `GET` is retried once if its replica is lost or answers with 503.
 class tunnel {
  public:
   struct ready {
@@ -22,8 +22,8 @@ class tunnel {
 
   explicit tunnel(const source_choice& replicas) : replicas_{replicas} {}
 
-  /// The id must be new, and not 0. It gets events, and one last answer unless it is cancelled. That fails with
-  /// `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
+  /// The id must be new, and not 0. The call gets any events, and then one final answer unless it is cancelled. It
+  /// fails with `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
   void handle_call(http_call request);
   void handle_cancel(std::uint64_t id);
   void handle_answer(link_id link, http_answer given, instant now);

@@ -36,7 +36,7 @@ finding kept_finding(std::string_view node, const std::map<std::string, std::str
                       shell_word(kept.begin()->second))};
 }
 
-/// An agent's word revokes nothing, so an operator must repeat what all replicas have lost.
+/// Replicas accept no revocation from a client agent. So if all replicas have lost one, an operator must repeat it.
 std::optional<finding> find_lost_revocation(std::string_view node, const deployment::grid_state& grid) {
   const auto* stored = grid.stored_revocations.get(node);
   if (stored == nullptr) return std::nullopt;

@@ -21,21 +21,22 @@ struct replica_view {
   node_protocol::daemon_condition condition{};
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications
   bool pauses_removal{false};
-  // A replica knows these two only of itself.
+  // The next two fields are set only for the local replica.
   bool lacks_master{false};
   std::string trouble{};
   std::string refusal{};               ///< why the master refuses a replica of this name
   std::string dispute{};               ///< see `replication::disputes`
-  bool ignores_revocations{false};     ///< the grid has some, and this replica is too old for them
+  bool ignores_revocations{false};     ///< the grid has revocations, and this replica is too old for them
   std::string undecided_tail{};        ///< see `replica_endpoints::undecided_tail`
   std::string last_master{};           ///< for `lacks_master`; empty if it is unknown
   bool may_ignore_copy{false};         ///< the master runs on a copied database, and no slave follows it
   bool may_have_been_replaced{false};  ///< this master has restarted, and no slave has followed it since
-  std::string lost_address{};          ///< its machine no longer has it; a replica knows this only of itself
+  std::string lost_address{};          ///< an address that the machine no longer has; set only for the local replica
   bool is_full{false};                 ///< see `replica_endpoints::full_slaves`
 };
 
-/// A replica that has lost its address cannot tell whether the machines that it misses are gone.
+/// Whether the reporting replica still has its address. If not, it cannot tell whether missing machines are really
+/// gone.
 enum class own_address : std::uint8_t { present, lost };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica, own_address observer = own_address::present);
@@ -51,15 +52,15 @@ enum class own_address : std::uint8_t { present, lost };
 [[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
                                      const deployment::grid_state& grid);
 
-/// Why clients of the adapter's group would not be served by it, as in "is disabled". Empty if it serves, or will as
-/// soon as it is wanted.
+/// Why the adapter cannot serve its group's clients, such as "is disabled". Empty if it serves, or would start on
+/// demand.
 [[nodiscard]] std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
                                            const deployment::grid_state& grid);
 
 /// A failure's message without a server's error output, and without a cause that may quote a descriptor's values.
 [[nodiscard]] std::string_view without_secrets(std::string_view message);
 
-/// Finds a server that the node does not get, because it is too old for it.
+/// Reports a server that cannot be installed, because it needs a feature for which its node is too old.
 [[nodiscard]] std::optional<finding> examine_node_version(std::string_view name, const catalog::state& stored,
                                                           const deployment::grid_state& grid);
 
