@@ -46,7 +46,10 @@ agent_backend::agent_backend(agent_driver& agent, const config::agent_settings& 
 
 result<std::optional<api::principal>> agent_backend::find_token(std::string_view token) const {
   const auto facts = agent_.current()->facts;
-  if (!facts) return fail(errc::unavailable, "this agent has reached no replica, so it knows no tokens");
+  if (!facts) {
+    return fail(errc::unavailable,
+                "this agent has reached no replica, so it cannot verify tokens yet; see the agent's log");
+  }
   return front_end::owner_of_token(facts->tokens, token);
 }
 
@@ -74,7 +77,8 @@ result<bool> agent_backend::can_answer(const consul::query& asked) {
     if (of_hosts != agents::coverage::unknown) found = std::max(found, of_hosts);
   }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;
-  return fail(errc::unavailable, "this agent reaches no replica, and has not learnt this from one");
+  return fail(errc::unavailable,
+              "this agent reaches no replica, and has no cached answer to this query; see the agent's log");
 }
 
 std::shared_ptr<const services::picture> agent_backend::current() {

@@ -61,7 +61,7 @@ void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool u
   const bool is_for_consul = front_end::is_for_consul(request.target);
   const auto refuse = [&](const error& cause) { front_end::responder_of(exchange)(api::to_response(cause)); };
   if (!is_for_consul && !request.target.starts_with("/api/") && !is_for_metrics(request)) {
-    return refuse({errc::not_found, "this agent serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
+    return refuse({errc::not_found, "unknown path; this agent serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
   }
   auto sender = front_end::sender_of(request, backend_.rules(), uses_tls);
   if (!sender) return refuse(sender.error());

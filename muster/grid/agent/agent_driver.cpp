@@ -50,7 +50,9 @@ result<void> agent_driver::open() {
   const auto defined =
       edits ? core_->handle_definitions(*std::move(edits), os::wall_clock_ms(), strand_.now()) : fail(edits.error());
   if (!defined) {
-    ports_.log.write(event{severity::error, "definitions_refused"}.with("message", defined.error().message));
+    ports_.log.write(event{severity::error, "definitions_refused"}.with(
+        "message", "the service definition files were not applied; fix this error, and reload the agent: " +
+                       defined.error().message));
   }
   keep_marking_alive();
   std::promise<void> started;
@@ -173,7 +175,8 @@ void agent_driver::take_notes(const agents::grid_facts& facts) {
   notes_ = std::move(next);
   disk_.post([this, notes = notes_] {
     if (const auto saved = notes.save(notes_file_); !saved) {
-      ports_.log.write(event{severity::error, "storage_refused"}.with("message", saved.error().message));
+      ports_.log.write(event{severity::error, "storage_refused"}.with(
+          "message", "cannot save the replicas' addresses (check the disk): " + saved.error().message));
     }
   });
 }
@@ -193,7 +196,8 @@ void agent_driver::finish_probe(const services::probe& wanted, const services::p
   const auto now = strand_.now();
   if (outcome.is_own_failure && now >= next_own_failure_event_at_) {
     next_own_failure_event_at_ = now + std::chrono::minutes{1};
-    ports_.log.write(event{severity::warning, "check_not_run"}.with("message", outcome.output));
+    ports_.log.write(event{severity::warning, "check_not_run"}.with(
+        "message", "the agent lacks file descriptors or memory to run a health check: " + outcome.output));
   }
   core_->handle_probe(wanted, outcome, now);
 }

@@ -19,7 +19,7 @@ result<agents::stored_knowledge> decode_file(const envelope::opened& file) {
   if (!file.is_bare) return agents::decode_stored_knowledge(file.content);
   const auto bare = os::lmdb::sealed_value::split(file.content);
   if (!bare || bare->content.empty() || bare->checksum != replication::named_checksum("knowledge", bare->content)) {
-    return fail(errc::corrupt, "the stored knowledge has a wrong checksum");
+    return fail(errc::corrupt, "the file has a wrong checksum");
   }
   return agents::decode_stored_knowledge(bare->content.subspan(1));
 }
@@ -31,7 +31,9 @@ std::optional<agents::stored_knowledge> knowledge_file::load() {
   if (stored) return *std::move(stored);
   has_read_failed_ = stored.error().code == errc::io_error;
   if (stored.error().code != errc::not_found) {
-    log_.write(event{severity::warning, "knowledge_not_stored"}.with("message", stored.error().message));
+    log_.write(event{severity::warning, "knowledge_not_stored"}.with(
+        "message",
+        "cannot load the agent's cache of services, so the agent starts without it: " + stored.error().message));
   }
   return std::nullopt;
 }
@@ -60,7 +62,8 @@ void knowledge_file::save(const knowledge_pointer& known, const std::optional<se
   next_save_at_ = os::now() + std::min(save_pause_max, pause_per_saved_byte * std::ssize(content));
   saved_ = written ? known : nullptr;
   if (!std::exchange(has_failed_, !written) && !written) {
-    log_.write(event{severity::warning, "knowledge_not_stored"}.with("message", written.error().message));
+    log_.write(event{severity::warning, "knowledge_not_stored"}.with(
+        "message", "cannot save the agent's cache of services (check the disk): " + written.error().message));
   }
 }
 

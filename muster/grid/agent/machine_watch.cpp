@@ -28,7 +28,11 @@ void machine_watch::look() {
     if (std::exchange(misses_, 0) != 0) agent_.handle_address_lost(/*is_lost=*/false);
   } else if (has_had_address_) {
     if (misses_ == 0) {
-      log_.write(event{severity::error, "address_lost"}.with("address", watched_.address));
+      log_.write(event{severity::error, "address_lost"}
+                     .with("address", watched_.address)
+                     .with("message",
+                           "this machine no longer has the agent's address, so all its instances are critical; restore "
+                           "the address, or restart the agent with another --bind"));
       agent_.handle_address_lost(/*is_lost=*/true);
     }
     if (++misses_ % misses_per_call == 0 && watched_.on_address_lost) watched_.on_address_lost();

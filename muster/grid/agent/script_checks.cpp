@@ -30,7 +30,7 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
   // `exists` fails for a loop of links.
   std::error_code failure;
   if (!std::filesystem::exists(whole, failure) || ::lstat(whole.c_str(), &status) != 0) {
-    return fail(errc::permission_denied, "cannot tell who may write '{}'", whole.string());
+    return fail(errc::permission_denied, "cannot check the owner and permissions of '{}'", whole.string());
   }
   if (whole.has_relative_path()) {
     if (auto above = check_trusted_writers(whole.parent_path(), path_role::ancestor); !above) return above;
@@ -40,7 +40,8 @@ result<void> check_trusted_writers(const std::filesystem::path& whole, path_role
   const bool is_open = !is_link && (status.st_mode & (S_IWGRP | S_IWOTH)) != 0;
   const bool is_sticky_ancestor = role == path_role::ancestor && (status.st_mode & S_ISVTX) != 0;
   if (!has_trusted_owner || (is_open && !is_sticky_ancestor)) {
-    return fail(errc::permission_denied, "it runs a script, so only root and the agent's user may write '{}'",
+    return fail(errc::permission_denied,
+                "it runs a script, so only root and the agent's user may write '{}'; correct its owner or permissions",
                 whole.string());
   }
   if (!is_link) return {};

@@ -113,8 +113,8 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
     if (owner) return checks_callers_ ? check_caller(call, wanted, *owner) : carry_out(call, wanted, owner->status.id);
     if (!checks_callers_) return otherwise();
     refuse(call, wanted,
-           fmt::format("no server of this node has '{}'; under TLS, any other program needs a certificate and the "
-                       "locator of the replicas",
+           fmt::format("no server of this node has '{}'; under TLS, a program that was not deployed needs a "
+                       "certificate, and must register at the replicas' locator",
                        wanted.id));
   };
   node_.read([inbox = inbox_, wanted, decide](const grid_node::node& node) {
@@ -190,7 +190,8 @@ void own_servers::carry_out(const call_pointer& call, const registration& wanted
         if (adapter.id == wanted.id && adapter.replica_group == wanted.group) return node_.command(command, done);
       }
     }
-    finish(fail(errc::invalid_argument, "the descriptor does not put adapter '{}' into '{}'", wanted.id, wanted.group));
+    finish(fail(errc::invalid_argument, "the descriptor does not put adapter '{}' into replica group '{}'", wanted.id,
+                wanted.group));
   });
 }
 

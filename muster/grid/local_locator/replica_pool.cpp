@@ -153,7 +153,9 @@ void replica_pool::send(const job_pointer& open, const replica_pointer& target) 
       [=](const std::shared_ptr<Ice::LocatorRegistryPrx>& registry) {
         const auto plain = without_tls(registry);
         if (!plain) {
-          return finish(ice_answer::failure("the replicas take this registration only over TLS; use their locator"));
+          return finish(
+              ice_answer::failure("the replicas accept this registration only over TLS; set Ice.Default.Locator to the "
+                                  "replicas instead of the local locator"));
         }
         ice::peer_connector::of(plain->ice_getCommunicator())->connect({plain, registration_timeout}, on_connected);
       },

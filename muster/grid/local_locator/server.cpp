@@ -29,8 +29,7 @@ constexpr duration close_wait_max = std::chrono::milliseconds{250};
 constexpr const char* no_sessions =
     "this is an agent's local locator, which has no sessions, and the client cannot call the master; if the grid uses "
     "TLS, add --Ice.Plugin.IceSSL=IceSSL:createIceSSL --IceSSL.CAs=FILE with the grid's ca.pem, and give a token as "
-    "the "
-    "password; if the master is away, add -r with the name of a replica";
+    "the password; if the master is down, add -r with the name of a replica";
 
 bool is_for_adapter(const ice_request& request) {
   return request.target.name == "Locator" && request.operation == "findAdapterById";
@@ -245,7 +244,7 @@ class threaded_server final : public server {
     if (answer_for_own_object(*call)) return;
     const auto from_table = [this, call, is_last] {
       if (const auto* known = answers_.find(call->request)) return call->answer({reply_status::ok, *known});
-      if (is_last) call->answer(ice_answer::failure("this node reaches no replica, and does not know the answer"));
+      if (is_last) call->answer(ice_answer::failure("this node reaches no replica, and has no cached answer"));
     };
     is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, from_table)
                                   : from_table();

@@ -78,15 +78,15 @@ void administration::propose(const requester& caller, catalog::change change, se
 
 void administration::promote_replica(const requester& caller, const std::string& name, bool force, done answer) const {
   if (settings_.require_replica_certificate_name && std::ranges::count(settings_.master_names, name) == 0) {
-    return answer(refuse({errc::conflict, fmt::format("the replicas would refuse the certificate of '{}' as a "
-                                                      "master's; add it to Muster.Registry.MasterNames on each",
+    return answer(refuse({errc::conflict, fmt::format("the other replicas would not accept '{}' as their master; add "
+                                                      "that name to Muster.Registry.MasterNames on each replica",
                                                       name)}));
   }
   // A revoked replica would begin a later term. Once it had a new certificate, its data would replace the grid's.
   if (!force && ports_.service.trust().is_refused()) {
-    return answer(
-        refuse({errc::conflict,
-                "the other servers refuse this one's certificate as revoked, so the grid goes on without it"}));
+    return answer(refuse({errc::conflict,
+                          "this replica cannot be promoted, because the other replicas reject its certificate as "
+                          "revoked; give it a new certificate first"}));
   }
   ports_.service.roles().promote(
       name, force,

@@ -73,8 +73,8 @@ result<void> check_no_running_rollout(const published_state& state, const std::s
   const auto user = application != nullptr ? state.user_of_running_rollout(*application) : std::nullopt;
   if (!user) return {};
   return fail(errc::conflict,
-              "application '{}' has a running rollout, begun by '{}', and {}; wait for its end, use `muster app undo`, "
-              "or force the change",
+              "application '{}' has a running rollout, begun by '{}', and {}; wait until it finishes, use `muster app "
+              "undo`, or force the change",
               name, *user, progress_text(*application->rollout));
 }
 
@@ -304,7 +304,8 @@ void administration::await_rollout(const std::string& application, const update_
       log.write(event{severity::warning, "change_unconfirmed"}
                     .with("application", application)
                     .with("node", node)
-                    .with("message", "the node has not confirmed the change; it applies it when it answers again"));
+                    .with("message",
+                          "the node has not confirmed the change; it will apply the change when it responds again"));
       if (policy.is_reviewed && replica.current()->nodes.nodes.find(node) != nullptr) {
         outcome.failures.push_back(fmt::format("node '{}' is connected, but has not confirmed the change", node));
       }

@@ -134,7 +134,8 @@ void administration::take_restart_steps(const requester& caller, const std::stri
                                         const done& answer) const {
   const auto state = ports_.service.current();
   if (const auto* server = state->nodes.servers.find(id); server != nullptr && !server->status.is_enabled) {
-    return answer(refuse({errc::unavailable, "the server is disabled, so it could not start again"}));
+    return answer(refuse(
+        {errc::unavailable, "the server is disabled, so it would not start again; run `muster servers enable` first"}));
   }
   const auto self = shared_from_this();
   const auto unless_failed = [answer](const std::function<void()>& next) -> done {
@@ -248,8 +249,9 @@ void administration::begin_drain(const requester& caller, const std::string& nam
   std::vector<std::string> outages;
   for (const auto& found : disruptions_.outages(wanted)) outages.push_back(to_string(found));
   if (!outages.empty() && !is_forced) {
-    return answer(refuse({errc::conflict, fmt::format("node '{}' is not drained, because {}; accept that with --force",
-                                                      name, join_truncated(outages, ", and "))}));
+    return answer(
+        refuse({errc::conflict, fmt::format("node '{}' is not drained, because {}; to drain it anyway, use --force",
+                                            name, join_truncated(outages, ", and "))}));
   }
   const auto release = [owner = weak_from_this(), held = disruptions_.reserve(std::move(wanted), name)](const auto&) {
     if (const auto self = owner.lock()) self->disruptions_.release(held);

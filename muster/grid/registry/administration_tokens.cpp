@@ -34,8 +34,10 @@ void administration::remove_token(const requester& caller, const std::string& na
     // Without any token, the master would store the token from the file again, which may be the one being removed.
     if (!settings_.access.first_token_file.empty() &&
         is_last_of_administrators(ports_.service.current()->view.state.tokens(), name)) {
-      return finish(fail(errc::conflict,
-                         "'{}' is the last administrator's token; first create another with the right admin", name));
+      return finish(fail(
+          errc::conflict,
+          "'{}' is the last administrator's token; first create another with `muster token create NAME --right admin`",
+          name));
     }
     propose(caller, catalog::remove_token{name}, finish);
   };

@@ -171,7 +171,7 @@ void allocations::start_server(session::session_id caller, const Ice::Identity& 
   if (const auto state = ports_.states.current();
       state->is_moving && state->nodes.nodes.find(server->node) == nullptr) {
     ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });
-    return done(fail(errc::unavailable, "server '{}' starts for a session only when node '{}' has moved from IceGrid",
+    return done(fail(errc::unavailable, "server '{}' cannot start for a session until node '{}' has moved from IceGrid",
                      server->id, server->node));
   }
   ports_.nodes.send(server->node, node_protocol::start_server{server->id},

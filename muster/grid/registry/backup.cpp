@@ -48,14 +48,18 @@ result<void> read_row_stream(const std::function<result<bytes>()>& next, const r
     if (in.failed()) {
       const auto more = next();
       if (!more) return fail(more.error());
-      if (more->empty()) return fail(errc::corrupt, "the replica's data ends too early");
+      if (more->empty()) {
+        return fail(errc::corrupt, "the data received from the replica is truncated; run the backup again");
+      }
       received.erase(received.begin(), received.end() - std::ssize(unread));
       received.insert(received.end(), more->begin(), more->end());
       unread = received;
       continue;
     }
     if (table == 0) {
-      return key == digest ? result<void>{} : fail(errc::corrupt, "the replica's data has a wrong checksum");
+      return key == digest
+                 ? result<void>{}
+                 : fail(errc::corrupt, "the data received from the replica has a wrong checksum; run the backup again");
     }
     if (auto taken = take(table, key, value); !taken) return taken;
     digest += replication::row_checksum(table, key, value);

@@ -46,7 +46,8 @@ class state_builder final : public replication::snapshot_sink {
   result<void> add(byte_view chunk, std::vector<replication::row_write>& rows) override {
     byte_reader in{chunk};
     if (const auto version = in.u8(); !in.failed() && version != chunk_version) {
-      return fail(errc::incompatible, "a snapshot chunk has version {}; this program knows version {}", version,
+      return fail(errc::incompatible,
+                  "a snapshot chunk has version {}, but this replica supports only version {}; upgrade Muster", version,
                   chunk_version);
     }
     while (!in.failed() && !in.at_end()) {

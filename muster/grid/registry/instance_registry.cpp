@@ -51,8 +51,9 @@ bool instance_registry::is_unsure_about(const catalog::service_edit& edit) const
 result<void> instance_registry::admit(const requester& caller, catalog::service_edit& wanted) const {
   for (const auto* check : services::checks_in(wanted)) {
     if (check->at_agent == catalog::agent_only_fields{}) continue;
-    return fail(errc::invalid_argument,
-                "only an agent runs a check with TLSServerName or TCPUseTLS; register it there");
+    return fail(
+        errc::invalid_argument,
+        "only an agent runs a check with TLSServerName or TCPUseTLS; register it at an agent, not at a replica");
   }
   if (auto* added = std::get_if<catalog::put_check>(&wanted)) return admit(caller, added->check.definition);
   if (is_external(wanted)) return admit_external(wanted);
@@ -60,7 +61,8 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   if (registered == nullptr) return services::check_report(ports_.publisher.current()->view.state, wanted);
   auto& record = registered->wanted;
   if (caller.is_proxied && record.instance.address.empty()) {
-    return fail(errc::invalid_argument, "a proxy hides the caller's address, so the instance must give its own");
+    return fail(errc::invalid_argument,
+                "a proxy hides the caller's address, so the registration must include the instance's address");
   }
   record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
   if (auto valid = check_rules(record); !valid) return valid;
@@ -88,8 +90,8 @@ result<void> instance_registry::admit_external(catalog::service_edit& wanted) co
     wanted = catalog::deregister_instance{removed.instance};
   } else if (state->services.find_host(removed.host) != nullptr) {
     return fail(errc::conflict,
-                "node '{}' belongs to its agent; deregister there, or wait: a silent agent goes after "
-                "Muster.Registry.Agents.RemoveAfter",
+                "node '{}' belongs to its agent; deregister at that agent, or wait: an agent that does not respond is "
+                "removed after Muster.Registry.Agents.RemoveAfter",
                 removed.host);
   }
   return {};

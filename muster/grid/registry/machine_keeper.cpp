@@ -83,7 +83,8 @@ void machine_keeper::save() {
   is_saved_ = saved.has_value();
   const auto failure = saved ? "" : saved.error().message;
   if (std::exchange(logged_failure_, failure) != failure && !saved) {
-    ports_.log.write(event{severity::warning, "machines_not_stored"}.with("message", failure));
+    ports_.log.write(event{severity::warning, "machines_not_stored"}.with(
+        "message", "cannot save the list of known machines (check the disk): " + failure));
   }
 }
 

@@ -55,7 +55,8 @@ void role_keeper::listen_to_nodes(instant now) {
     const auto seen = to_history(replica.history().database, node.value->history);
     if (!compare(replica.history(), seen).is_successor()) continue;
     trouble = fmt::format(
-        "node '{}' has seen a master in the later term {}, which this master does not reach; bring that replica back",
+        "node '{}' has seen a master in the later term {}, but this master cannot reach that replica; restart it or "
+        "restore the network to it",
         node.id(), seen.terms.current());
     break;
   }
@@ -82,7 +83,7 @@ void role_keeper::promote_here(const std::string& name, bool force, const change
   }
   if (ports_.publisher.current()->accepts_changes && !ports_.publisher.own_endpoints().driven_rollouts.empty() &&
       !ports_.publisher.check_all_run(catalog::release_with::rollout_log)) {
-    return answer(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
+    return answer(fail(errc::conflict, "the master is running a rolling update; try again when that has finished"));
   }
   if (const auto fit = check_fit_to_succeed(*ports_.publisher.current(), name); !fit && !force) {
     return answer(fail(fit.error()));
@@ -130,12 +131,11 @@ result<void> role_keeper::check_against_nodes() const {
     const auto end = std::next(names.begin(), static_cast<std::ptrdiff_t>(count));
     return fmt::format("'{}'{}", fmt::join(names.begin(), end, "', '"), end == names.end() ? "" : " and more");
   };
-  return fail(
-      errc::conflict,
-      "'{}' stays a slave: it has the changes up to {}, but those up to {} are known to node {}{}; promote a replica "
-      "that has them, or give them up with --force",
-      ports_.publisher.own_endpoints().published.name, fork, seen, first_few(witnesses),
-      servers.empty() ? "" : ", and they deploy or update server " + first_few(servers));
+  return fail(errc::conflict,
+              "'{}' stays a slave: it has the changes up to {}, but those up to {} are known to node {}{}; promote a "
+              "replica that has them, or use --force to discard them",
+              ports_.publisher.own_endpoints().published.name, fork, seen, first_few(witnesses),
+              servers.empty() ? "" : ", and they deploy or update server " + first_few(servers));
 }
 
 // A node before 0.5.0 does not report missing changes, but it would stop a server that this replica lacks.
@@ -149,7 +149,7 @@ result<void> role_keeper::check_against_old_nodes() const {
     if (!is_old || server.status.state != node_protocol::server_state::active) continue;
     return fail(errc::conflict,
                 "'{}' stays a slave: it lacks the deployment of server '{}', which node '{}' runs; promote a replica "
-                "that has it, or give it up with --force",
+                "that has it, or use --force to discard that deployment",
                 ports_.publisher.own_endpoints().published.name, server.id(), server.node);
   }
   return {};

@@ -119,8 +119,9 @@ void rollout_driver::finish(rollout::ending answers) {
   auto& [completed, undone, is_unfinished] = answers;
   const bool goes_on = is_unfinished && logged != nullptr && logged->content->stage == catalog::rollout_stage::running;
   if (goes_on) {
-    completed = undone = fail(errc::outcome_unknown, "the rollout goes on when a master takes changes, and {}: {}",
-                              progress_text(*logged->content), completed.error().message);
+    completed = undone =
+        fail(errc::outcome_unknown, "the rollout will continue when a master accepts changes again, and {}: {}",
+             progress_text(*logged->content), completed.error().message);
   } else if (is_unfinished && application != nullptr && application->rollout) {
     completed = undone =
         fail(completed.error().code, "the rollout is interrupted until `muster app resume` or `undo`, and {}: {}",
@@ -139,7 +140,7 @@ void rollout_driver::finish(rollout::ending answers) {
 
 result<void> rollout_driver::check_still_in_charge(const published_state& state) const {
   if (state.term != term_ || state.role != replication::role::master || core_.outcome()) {
-    return fail(errc::not_master, "the master has changed meanwhile");
+    return fail(errc::not_master, "the master has changed during the rollout");
   }
   if (record().is_restart() || application_in(state) != nullptr) return {};
   return fail(errc::conflict, "another change of the application has ended the rollout");

@@ -20,11 +20,12 @@ constexpr duration takeover_interval = std::chrono::seconds{2};
 
 result<void> check_new_id(const published_state& state, const std::string& id) {
   if (id.size() > rollout_id_bytes_max || !is_word_with("-_", id)) {
-    return fail(errc::invalid_argument, "the id of a rollout has up to {} letters, digits, hyphens and underscores",
+    return fail(errc::invalid_argument,
+                "the id of a rollout may have only up to {} letters, digits, hyphens and underscores",
                 rollout_id_bytes_max);
   }
   if (state.view.state.rollouts().get(id) == nullptr) return {};
-  return fail(errc::already_exists, "there is a rollout '{}' already", id);
+  return fail(errc::already_exists, "a rollout with the id '{}' already exists; choose another id", id);
 }
 
 rollout::record record_for(const update_policy& policy, catalog::rollout_kind kind) {
@@ -118,7 +119,8 @@ void rollout_keeper::begin(const requester& caller, result<rollout::record> plan
                            const done& answer) {
   if (!planned) return refuse_after_barrier(planned.error(), answer);
   if (drivers_.size() >= driven_rollouts_max) {
-    return answer(refuse({errc::limit_exceeded, fmt::format("{} rollouts are running already", driven_rollouts_max)}));
+    return answer(refuse({errc::limit_exceeded, fmt::format("{} rollouts are already running; wait until one finishes",
+                                                            driven_rollouts_max)}));
   }
   if (const auto& id = planned->id; !id.empty()) {
     const auto usable =
@@ -168,7 +170,7 @@ void rollout_keeper::resume_ended(const requester& caller, const std::string& na
   const bool undoes = rollout::undoes(wanted);
   if (application == nullptr || last == nullptr || !last->was_taken_over ||
       application->info->revision != last->revision + (is_complete ? 1 : 0)) {
-    const char* advice = undoes && is_complete ? "; `muster app rollback` takes a complete one back" : "";
+    const char* advice = undoes && is_complete ? "; to revert a completed rollout, use `muster app rollback`" : "";
     return refuse_after_barrier(
         {errc::not_found, fmt::format("there is no unfinished rollout of an application '{}'{}", name, advice)},
         answer);

@@ -56,7 +56,8 @@ void roster_keeper::save() {
   if (saved) saved_version_ = roster_.version();
   const auto failure = saved ? "" : saved.error().message;
   if (std::exchange(logged_failure_, failure) != failure && !saved) {
-    log_.write(event{severity::warning, "roster_not_stored"}.with("message", failure));
+    log_.write(event{severity::warning, "roster_not_stored"}.with(
+        "message", "cannot save the list of agents (check the disk): " + failure));
   }
 }
 

@@ -328,13 +328,13 @@ void service::propose(catalog::change change, change_done done) {
 void service::propose_here(catalog::change change, change_done done) {
   if (!accepts_deployments_ && deploys(change)) {
     return done(fail(errc::permission_denied,
-                     "this grid takes no deployments (Muster.Registry.Deployments=0); with `muster agent`, use --tls "
-                     "instead of --insecure"));
+                     "this grid does not accept deployments (Muster.Registry.Deployments=0); with `muster agent`, use "
+                     "--tls instead of --insecure"));
   }
   if (current()->is_moving && (deploys(change) || std::holds_alternative<catalog::remove_application>(change))) {
     return done(fail(errc::conflict,
-                     "applications cannot change during the move from IceGrid, because its nodes would delete the "
-                     "servers that its registry does not know; finish the move first"));
+                     "applications cannot change during the move from IceGrid, because IceGrid's nodes would delete "
+                     "the servers that IceGrid's registry does not know; finish the move first"));
   }
   if (deploys(change) && !check_all_run(catalog::release_with::strategies)) catalog::omit_strategy(change);
   const auto checked = publisher_.check_all_run(catalog::version_needed_for(change));

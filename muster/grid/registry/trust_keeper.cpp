@@ -40,8 +40,8 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
   if (is_closed_) return fail(errc::unavailable, "this replica is shutting down");
   if (!enforce_) {
     return fail(errc::conflict,
-                "this grid has no roles, so it does not know its machines by their certificates; see `muster agent "
-                "--tls`, or Muster.Tls.RequireRoles");
+                "this grid has no roles, so it cannot identify or revoke a machine by its certificate; see `muster "
+                "agent --tls`, or Muster.Tls.RequireRoles");
   }
   // The CA's clock may be ahead of this one.
   const auto newest_ms = machines().get(name).newest_certificate_ms;
@@ -56,7 +56,8 @@ result<void> trust_keeper::revoke_here(const requester& caller, const std::strin
   add({entry});
   ports_.audit.add({caller, "revoke_certificates", name});
   if (!save_failure_) return {};
-  return fail(errc::io_error, "the revocation holds, but this replica cannot store it yet: {}", save_failure_->message);
+  return fail(errc::io_error, "the revocation is in effect, but this replica cannot store it yet: {}",
+              save_failure_->message);
 }
 
 void trust_keeper::handle_replica(const trust::peer& origin, const replication::self_description& sender) {
@@ -81,7 +82,12 @@ void trust_keeper::add(const trust::revocations& offered) {
   const auto names = trust::merge(revoked_, offered, ports_.wall_clock_ms());
   if (names.empty()) return;
   enforce_(revoked_);
-  for (const auto& name : names) ports_.log.write(event{severity::warning, "certificates_revoked"}.with("name", name));
+  for (const auto& name : names) {
+    ports_.log.write(
+        event{severity::warning, "certificates_revoked"}
+            .with("name", name)
+            .with("message", "the certificates with this name are revoked; the machine needs a new one to connect"));
+  }
   save();
   ports_.nodes.set_revocations(revoked_);
   ports_.strand.post([] {});  // the next turn sends the revocations
@@ -90,7 +96,8 @@ void trust_keeper::add(const trust::revocations& offered) {
 void trust_keeper::save() {
   const auto saved = save_(trust::encode_revocations(revoked_));
   if (!saved && !save_failure_) {
-    ports_.log.write(event{severity::error, "revocations_not_stored"}.with("message", saved.error().message));
+    ports_.log.write(event{severity::error, "revocations_not_stored"}.with(
+        "message", "cannot save the revocations (check the disk): " + saved.error().message));
   }
   save_failure_ = saved ? std::nullopt : std::optional{saved.error()};
   next_save_at_ = saved ? instant_never : ports_.strand.now() + revocations_retry_delay;

@@ -21,7 +21,9 @@ std::optional<catalog::update_strategy> update_policy::strategy_to_store(
 result<void> update_policy::check_tag(const std::string& name, const catalog::application* stored) const {
   if (!expected_tag || *expected_tag == tag_of(stored)) return {};
   const auto by = stored != nullptr ? fmt::format("changed by '{}'", stored->info->updateUser) : "removed";
-  return fail(errc::conflict, "application '{}' was {} meanwhile, so this change is not made; look, and try again",
+  return fail(errc::conflict,
+              "application '{}' was {} meanwhile, so this change was not applied; review the application's current "
+              "state, and try again",
               name, by);
 }
 

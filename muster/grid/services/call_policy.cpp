@@ -77,7 +77,7 @@ result<void> agent_may_call(const config::ip_address& target, std::uint16_t port
     if (!origin.machine.empty()) return {};
     if (target.is_loopback() || std::ranges::count(forbidden.own_ports, port) != 0) {
       return fail(errc::permission_denied,
-                  "only a caller on the agent's machine may have it check {}; give the instance's own address",
+                  "only a caller on the agent's machine may register a check of {}; give the instance's own address",
                   catalog::authority_of(to_text(target), port));
     }
   }

@@ -44,7 +44,7 @@ struct probe_run {
     if (guard) {
       request.may_call = [guard = guard, port = target.port](const std::string& text) -> result<void> {
         const auto address = config::parse_ip_address(text);
-        return address ? guard(*address, port) : fail(errc::invalid_argument, "'{}' is no IP address", text);
+        return address ? guard(*address, port) : fail(errc::invalid_argument, "'{}' is not an IP address", text);
       };
     }
     checker.ask(request, [next = *this, start = os::now()](const result<os::port_answer>& answer) mutable {

@@ -24,7 +24,7 @@ void find_failing_redirect(check_runner& runner, const descriptor::health_check&
     const std::string_view output = outcome.output;
     const bool fails = outcome.status == catalog::health::critical && !output.ends_with(elsewhere_text);
     if (!fails || !outcome.was_redirected) return done(std::string{});
-    done(fmt::format("its check passes only because a redirect counts as success, and that leads to a failure: {}",
+    done(fmt::format("its check passes only because a redirect counts as success, but the redirect's target fails: {}",
                      output.substr(0, output.find(" Output: "))));
   });
 }
@@ -61,7 +61,7 @@ void find_check_warning(check_runner& runner, const descriptor::health_check& pa
     return find_failing_redirect(runner, passed, done);
   }
   const auto as_caller = connection_to(listed.address, listed.port, passed.timeout);
-  const auto symptom = listed.port == passed.port && !address->is_loopback() ? loopback_text : "refuses callers there";
+  const auto symptom = listed.port == passed.port && !address->is_loopback() ? loopback_text : "is unreachable there";
   runner.run(as_caller, [&runner, passed, listed, symptom, done](const result<void>& connected) {
     if (!is_refused(connected)) return find_loopback_port(runner, passed, listed, done);
     const auto text =

@@ -104,7 +104,8 @@ void agent::handle_session(const session_event& happened, instant now) {
   replicas_.handle_unreadable(link);
   send({link}, unsubscribe{});
   closes_at_.emplace(now + session_retry_delay, link);
-  ready_.events.push_back(event{severity::error, "replica_unreadable"}.with("message", message.error().message));
+  ready_.events.push_back(event{severity::error, "replica_unreadable"}.with(
+      "message", "cannot read a replica's message (upgrade the older machine): " + message.error().message));
 }
 
 void agent::receive(link_id link, to_agent message, instant now) {
@@ -161,7 +162,7 @@ void agent::note_contact(instant now) {
         is_cut_off_ ? "is cut off from all other machines" : "reaches no replica that is up to date";
     if (!replicas_.is_source_heard()) cause = "reaches no replica";
     ready_.events.push_back(event{severity::warning, "services_stale"}.with(
-        "message", fmt::format("the agent {}, and answers from what it last knew", cause)));
+        "message", fmt::format("the agent {}, so its answers may be stale until it reconnects", cause)));
   }
   mirror_.own().handle_source(replicas_.is_source_heard(), replicas_.is_source_outdated());
   if (has_source || now >= start_ends_at_) start_ends_at_ = instant_never;

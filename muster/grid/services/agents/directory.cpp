@@ -22,10 +22,10 @@ result<void> directory::handle_report(const std::string& agent, versioned_report
   restore(agent, now);
   const bool is_new = !agents_.contains(agent);
   if ((is_new || report.is_whole) && !(report.is_whole && report.host)) {
-    return fail(errc::invalid_argument, "the agent's first report is not whole");
+    return fail(errc::invalid_argument, "the agent's first report does not contain its full state");
   }
   if (is_new && agents_.size() >= agents_max) {
-    return fail(errc::limit_exceeded, "a replica knows at most {} agents", agents_max);
+    return fail(errc::limit_exceeded, "this replica has reached its limit of {} agents", agents_max);
   }
   if (report.host) {
     report.host->name = agent;  // its session has proved this name
@@ -66,8 +66,10 @@ void directory::show_instances(const std::string& agent, machine_report report, 
       const auto content = std::make_shared<const catalog::registration>(std::move(record));
       shown.instances.put(content->instance.id, {content});
     } else {
-      events_.push_back(
-          event{severity::warning, "instance_ignored"}.with("node", agent).with("message", valid.error().message));
+      events_.push_back(event{severity::warning, "instance_ignored"}
+                            .with("node", agent)
+                            .with("message", "this replica ignores an instance that the agent has reported: " +
+                                                 valid.error().message));
     }
   }
 }
@@ -200,6 +202,10 @@ void directory::set_silent(const std::string& agent, entry& known, bool is_silen
   shown_.put(agent, {with_presence(known.host, !is_silent), shown_.get(agent)->instances});
   events_.push_back((is_silent ? event{severity::warning, "agent_failed"} : event{severity::info, "agent_returned"})
                         .with("node", agent));
+  if (is_silent) {
+    events_.back().with("message",
+                        "the agent does not respond, so its instances are critical; check its process and the network");
+  }
 }
 
 void directory::set_deadline(const std::string& agent, entry& known, instant deadline) {

@@ -57,7 +57,7 @@ void hub::handle_session(const session_event& happened, instant now) {
 
 result<void> hub::receive(const std::string& agent, session& from, byte_view content, instant now) {
   if (!accepts_agents_) {
-    return fail(errc::permission_denied, "this replica accepts no agents; set Muster.Registry.Agents=1 there");
+    return fail(errc::permission_denied, "the replica accepts no agents; set Muster.Registry.Agents=1 on it");
   }
   auto message = decode_from_agent(content);
   if (!message) return fail(message.error());
@@ -66,7 +66,9 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
     const auto* versioned = std::get_if<versioned_report>(&*message);
     if (versioned != nullptr) feed_.use_stamps(link);
     const auto* first = versioned != nullptr ? &versioned->report : std::get_if<machine_report>(&*message);
-    if (first == nullptr || !first->is_whole) return fail(errc::invalid_argument, "the agent has sent no whole report");
+    if (first == nullptr || !first->is_whole) {
+      return fail(errc::invalid_argument, "the agent began without a full report");
+    }
     newcomers_.push_back(link);
   }
   result<void> outcome;

@@ -90,7 +90,7 @@ void local_services::handle_edit(ticket caller, catalog::service_edit edit, std:
   auto admitted = prepare(edit, from_caller).and_then([&] { return services::check_report(current_, edit); });
   const bool needs_disk = !std::holds_alternative<catalog::report_check>(edit);
   if (admitted && needs_disk && waiting_.callers.size() >= waiting_callers_max) {
-    admitted = fail(errc::unavailable, "too many changes wait for the agent's disk");
+    admitted = fail(errc::unavailable, "too many changes are waiting for the agent's disk; try again later");
   }
   const auto proposed = admitted ? monitor_.handle_request(std::move(edit), now) : std::nullopt;
   if (!proposed) {
@@ -217,7 +217,9 @@ void local_services::roll_back(const batch& failed) {
   }
   // The rollback may also have undone definitions from files, which were already accepted. Apply them again.
   if (const auto defined = failed.defined ? define(*failed.defined) : result<void>{}; !defined) {
-    ready_.events.push_back(event{severity::error, "definitions_lost"}.with("message", defined.error().message));
+    ready_.events.push_back(event{severity::error, "definitions_lost"}.with(
+        "message", "a failed write has undone definitions from files; check the disk, and reload the agent: " +
+                       defined.error().message));
   }
 }
 

@@ -17,7 +17,8 @@ constexpr duration repeat_delay = std::chrono::milliseconds{500};
 void tunnel::handle_call(http_call request) {
   const auto id = request.id;
   if (calls_.size() >= calls_max) {
-    ready_.answers.emplace_back(id, fail(errc::unavailable, "too many requests wait for a replica"));
+    ready_.answers.emplace_back(
+        id, fail(errc::unavailable, "too many requests at this agent are waiting for a replica; try again later"));
     return;
   }
   const bool may_repeat = request.method == "GET";
@@ -62,7 +63,9 @@ bool tunnel::advance(call& open, instant now) {
     if (replicas_.is_heard(*open.sent_to)) return true;
     cancel_at_replica(open);
     if (!std::exchange(open.may_repeat, false)) {
-      ready_.answers.emplace_back(id, fail(errc::outcome_unknown, "the replica has not answered this agent"));
+      ready_.answers.emplace_back(
+          id, fail(errc::outcome_unknown,
+                   "the replica has not answered this agent, so the request may or may not have taken effect"));
       return false;
     }
   }

@@ -101,11 +101,11 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   }
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
-  if (!replica.dispute.empty()) add(kind::data_differs, "has other data: " + replica.dispute);
+  if (!replica.dispute.empty()) add(kind::data_differs, "has conflicting data: " + replica.dispute);
   if (!replica.undecided_tail.empty()) {
     add(kind::changes_set_aside,
-        fmt::format("has set changes aside that the master lacks; on its machine, `muster db diverged {}` shows them, "
-                    "and with --apply or --discard it ends this problem",
+        fmt::format("has set changes aside that the master lacks; on its machine, review them with `muster db diverged "
+                    "{}`, and then run that again with --apply or --discard",
                     shell_word(replica.undecided_tail)));
   }
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
@@ -130,7 +130,8 @@ findings examine_replica(const replica_view& replica, own_address observer) {
   }
   if (replica.pauses_removal) {
     add(kind::removal_paused,
-        "removes no critical instance for now, because most have fallen silent at once; check the network");
+        "has paused the removal of critical instances, because most instances stopped responding at the same time; "
+        "check the network");
   }
   add_warnings(out, fmt::format("replica '{}'", replica.name), replica.condition);
   return out;
@@ -163,18 +164,23 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
   findings out;
   const auto* activity = grid.activity.nodes.find(name);
   if (activity != nullptr && activity->presence == node_presence::silent) {
-    out.push_back({kind::node_down, fmt::format("node '{}' does not answer", name)});
+    out.push_back({kind::node_down, fmt::format("node '{}' does not answer; check its process and the network", name)});
   } else if (activity == nullptr && is_needed && grid.seen_nodes.find(name) != nullptr) {
-    out.push_back({kind::node_down, fmt::format("node '{}' is down: its connection has ended", name)});
+    out.push_back(
+        {kind::node_down,
+         fmt::format("node '{}' is down: its connection has ended; check its process and the network", name)});
   } else if (activity == nullptr && is_needed) {
-    out.push_back({kind::node_never_connected,
-                   fmt::format("node '{}' has servers, but has not connected since this replica started", name)});
+    out.push_back(
+        {kind::node_never_connected,
+         fmt::format(
+             "node '{}' has servers, but has not connected since this replica started; start the node, or read its log",
+             name)});
   } else if (is_lost && observer == own_address::lost) {
     out.push_back({kind::agent_missing, fmt::format("agent '{}' is not connected, {}", name, lost_address_cause)});
   } else if (is_lost) {
-    out.push_back({kind::agent_missing,
-                   fmt::format("agent '{}' has gone without a farewell; if it is retired, use `muster nodes forget {}`",
-                               name, shell_word(name))});
+    out.push_back({kind::agent_missing, fmt::format("agent '{}' has disappeared without a graceful shutdown; check its "
+                                                    "machine, or if it is retired, use `muster nodes forget {}`",
+                                                    name, shell_word(name))});
   }
   if (const auto* text = grid.complaints.get(name)) out.push_back({kind::other_grid, *text});
   if (const auto* text = grid.rivals.get(name)) out.push_back({kind::name_conflict, *text});
@@ -186,13 +192,15 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
     if (const auto& reason = node->condition->reload_refusal; !reason.empty()) {
       out.push_back(
-          {kind::reload_refused,
-           fmt::format("node '{}' runs as before, because it has rejected a reload: {}; fix that, and reload it again",
-                       name, reason)});
+          {kind::reload_refused, fmt::format("node '{}' still runs with its previous binary and configuration, because "
+                                             "it has rejected a reload: {}; fix that, and reload it again",
+                                             name, reason)});
     }
     if (is_needed && !node->may_run_programs) {
-      out.push_back({kind::installation_failed,
-                     fmt::format("node '{}' has servers, but its certificate lets it run no programs", name)});
+      out.push_back(
+          {kind::installation_failed, fmt::format("node '{}' has servers, but its certificate does not allow it to run "
+                                                  "programs; create one without --no-programs, or move the servers",
+                                                  name)});
     }
   }
   return out;
@@ -201,8 +209,9 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
 std::optional<finding> examine_address(const catalog::host& host) {
   for (const auto& check : host.checks) {
     if (host.role == catalog::host_role::external || check.definition.id != services::address_check_id) continue;
-    return finding{kind::address_lost,
-                   fmt::format("the machine of agent '{}' no longer has the address {}", host.name, host.address)};
+    return finding{kind::address_lost, fmt::format("the machine of agent '{}' no longer has the address {}; restore "
+                                                   "that address, or restart the agent with another --bind",
+                                                   host.name, host.address)};
   }
   return std::nullopt;
 }

@@ -123,7 +123,7 @@ void problem_tracker::update_move() {
                           trouble.empty() ? "" : "; ", trouble);
   if (unmoved.empty()) {
     text = fmt::format("all nodes have moved, {} restart each replica without Muster.Registry.IceGrid.Locator",
-                       trouble.empty() ? "so stop IceGrid, and" : "but " + trouble + "; if you can do without it,");
+                       trouble.empty() ? "so stop IceGrid, and" : "but " + trouble + "; if you can accept that,");
   }
   set_findings("grid", "IceGrid", {{kind::icegrid_move, std::move(text)}});
 }
