@@ -56,7 +56,7 @@ class DamagedDatabaseTest(unittest.TestCase):
         master.start()
         slave.start()
         for replica in (master, slave):
-            wait_until(lambda replica=replica: "slave1' has other data" in run(
+            wait_until(lambda replica=replica: "slave1' has conflicting data" in run(
                 MUSTER, "status", "--locator", self.grid.locator_of(replica)).stdout, "the problem is shown")
 
     def test_the_checksums_of_a_released_database_show_its_damage(self):

@@ -177,8 +177,7 @@ void rollout_keeper::resume_ended(const requester& caller, const std::string& na
   }
   const bool was_undo = last->kind == catalog::rollout_kind::undo;
   if (!is_complete && (!undoes || was_undo)) {
-    return refuse_after_barrier({errc::conflict, "the previous descriptor is restored, because " + last->failure},
-                                answer);
+    return refuse_after_barrier({errc::conflict, "the update was rolled back, because " + last->failure}, answer);
   }
   if (!undoes || !is_complete || was_undo) {
     return replica_.barrier(
