@@ -73,6 +73,12 @@ class Run(Program):
     def locators(self):
         return [line.removeprefix("Ice.Default.Locator=") for line in self.lines if "Ice.Default.Locator=" in line[:20]]
 
+    def wait_story(self, program, sentence, after=0):
+        self.wait_line("^" + re.escape(f"[{program}] {sentence}"), after)
+
+    def raw_log_lines(self):
+        return [line for line in self.lines + self.errors if re.search(" (event|refs)=", line)]
+
     def wait_error(self, text):
         wait_until(lambda: any(text in line for line in self.errors), f"./dev run says {text!r}")
 
@@ -105,10 +111,14 @@ class RunTest(DevTest):
             run.wait_ready()
             self.assertEqual(run.run_suggestion(1).count(" in_sync"), 3)
             run.run_suggestion(2)
-            run.wait_line("took_over")
+            master = run.wait_line(r"^\[(replica-.)\] Took over from the old master")[1]
+            run.wait_story(master, "This replica is now the master.")
             wait_until(lambda: "has closed its connection" in run.run_suggestion(3), "the event has the reason")
             run.wait_error("again")
             wait_until(lambda: run.run_suggestion(1).count(" in_sync") == 3, "the old master is back")
+            for slave in {"replica-1", "replica-2", "replica-3"} - {master}:
+                run.wait_story(master, f"{slave} is now a slave of this master")
+            self.assertEqual(run.raw_log_lines(), [])
             self.assertEqual(run.press_ctrl_c(), 130)
 
     def test_two_replicas_answer_until_ctrl_c_and_keep_their_data_for_the_next_run(self):
@@ -124,11 +134,13 @@ class RunTest(DevTest):
             for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
+            run.wait_error("all programs have stopped")
         for port, name in ((first_port, "master"), (first_port + 1, "slave-1")):
             self.assertFalse(is_listening(port))
             self.assertIn("event=stopped", self.read(name, "log").splitlines()[-1])
         with Run(*options) as run:
             run.wait_ready(5)
+            run.wait_error("the data of the previous run")
             for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
@@ -158,8 +170,14 @@ class RunTest(DevTest):
                                    run.run_suggestion(1))[1]
             new_pid = re.fullmatch("hello-1: inactive\n" + greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
+            run.wait_story("node-1", f"Started the server hello-1 (process {old_pid}).")
+            run.wait_story("slave-1", "The master is gone.")
+            run.wait_story("node-1", "The server hello-1 has exited (exit code 0).")
+            run.wait_story("node-1", f"Started the server hello-1 (process {new_pid}) at a slave's request")
+            self.assertEqual(run.raw_log_lines(), [])
+            self.assertIn(" event=master_lost ", self.read("slave-1", "log"))
             self.assertRegex(run.run_suggestion(3), r'"Port":(\d+).*1 1 \1 7f000001.addr.dc1.consul.\nHello from ')
-            run.wait_error("master has ended (exit code 137)")
+            run.wait_error("master has exited (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")
             self.assertIsNotNone(self.find_object(first_port + 1, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
@@ -169,7 +187,8 @@ class RunTest(DevTest):
         with Run("--data", self.data, "--port", str(free_ports(32))) as run:
             run.wait_ready(5)
             self.assertRegex(run.run_suggestion(4), r"(?s)shop-a.*shop-b.*shop-c")
-            run.wait_line(r"^\[shop-a\] .* refs=\[shop-a/user/till\S* shop-b/user/till\S*\] ")
+            run.wait_story("shop-a", "Node shop-c is unreachable.")
+            run.wait_story("shop-a", 'The listing of "checkout" now has 2 actors: till on shop-a, till on shop-b.')
             command = [MUSTER, "cluster", "members", f"--Ice.Config={self.data}/client.conf"]
             wait_until(lambda: re.search("shop-c .*unreachable", subprocess.check_output(command, text=True)),
                        "the registry sees the failure")
@@ -208,15 +227,24 @@ class ClusterTest(DevTest):
             run.wait_ready()
             self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
             # The script has registered one actor on each node (till-a, till-b, till-c) and then stopped till-b.
+            listing = 'The listing of "shop" now has'
             for node in "abc":
-                run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* b/user/till-b\S* c/user/till-c\S*\] ")
-                run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* c/user/till-c\S*\] ")
+                run.wait_story(node, f"{listing} 3 actors: till-a on a, till-b on b, till-c on c.")
+                run.wait_story(node, f"{listing} 2 actors: till-a on a, till-c on c.")
             line_count = len(run.lines)
             run.write_line("b register shop till-9")
-            run.wait_line(r"^\[a\] .* refs=\[a/user/till-a\S* b/user/till-9\S* c/user/till-c\S*\] ", line_count)
+            run.wait_story("a", f"{listing} 3 actors: till-a on a, till-9 on b, till-c on c.", line_count)
             os.kill(int(run.wait_line(r"kill -9 (\d+)")[1]), signal.SIGKILL)
-            run.wait_line(r"^\[a\] .* refs=\[a/user/till-a\S* b/user/till-9\S*\] ", line_count)
-            run.wait_error("c has ended (exit code 137)")
+            run.wait_story("a", f"{listing} 2 actors: till-a on a, till-9 on b.", line_count)
+            run.wait_error("c has exited (exit code 137)")
+            run.write_line("a send shop hello from=z [*]")
+            run.wait_story("b", 'The actor till-9 received "hello from=z [*]" from node a.')
+            line_count = len(run.lines)
+            for command, answer in (("find shop", f"{listing} 2 actors"), ("members", "members: "),
+                                    ("help", "register KEY NAME"), ("frobnicate", "error: ")):
+                run.write_line(f"a {command}")
+                run.wait_story("a", answer, line_count)
+            self.assertEqual(run.raw_log_lines(), [])
             run.write_line("nobody find shop")
             run.wait_error("type the name of a node")
             self.assertEqual(run.press_ctrl_c(), 130)

@@ -3,14 +3,15 @@
 declare -A input_of=()
 send_command() { printf '%s\n' "$2" >&"${input_of[$1]}"; } # send_command NODE COMMAND
 
-# Waits for a matching line in the node's log, after its first AFTER_LINES lines.
+# Waits for a matching line in the node's log, after its first AFTER_LINES lines. Then reports what has happened.
 wait_for_log_line() { # wait_for_log_line NODE REGEX AFTER_LINES
   local log=${log_of[$1]} deadline=$((SECONDS + 60))
   until tail -n "+$(($3 + 1))" "$log" | grep -Eq "$2"; do
-    kill -0 "${pid_of[$1]}" 2>/dev/null || die "$1 has ended; its log is $log"
+    kill -0 "${pid_of[$1]}" 2>/dev/null || die "$1 has exited; its log is $log"
     ((SECONDS < deadline)) || die "$1 has not printed \"$2\" after 60 s; its log is $log"
     sleep 0.05
   done
+  tell_story
 }
 count_log_lines() { wc -l <"${log_of[$1]}"; }
 
@@ -49,7 +50,9 @@ run_cluster() { # run_cluster NODES PORT
   for ((i = 0; i < count; ++i)); do
     name=${names[i]}
     "$muster" services register shop --id "$name" --port $((port + i)) >/dev/null
+    log_of["$name"]=$data/$name.log
     : >"$data/$name.log"
+    follow_log "$name"
     # A node reads its commands from standard input, which stays open as long as this script runs.
     rm -f "$data/$name.in"
     mkfifo "$data/$name.in"
@@ -58,12 +61,14 @@ run_cluster() { # run_cluster NODES PORT
     exec_detached "$muster" receptionist --name "$name" --listen "tcp -h 127.0.0.1 -p $((port + i))" --seed "$seed" \
       <"$data/$name.in" >>"$data/$name.log" 2>&1 &
     pid_of["$name"]=$!
-    log_of["$name"]=$data/$name.log
-    follow_log "$name"
   done
+  for name in "${names[@]}"; do wait_for_log_line "$name" ' joined ' 0; done
 
   step "Every node subscribes to the key shop"
-  for name in "${names[@]}"; do send_command "$name" "subscribe shop"; done
+  for name in "${names[@]}"; do
+    send_command "$name" "subscribe shop"
+    wait_for_log_line "$name" ' listing ' 0
+  done
   step "Each node registers an actor: all nodes list it"
   for name in "${names[@]}"; do
     lines_before=$(count_log_lines "$last_node")
@@ -98,17 +103,15 @@ TXT
 
 # Runs until no node is left. Ctrl-C and Ctrl-D exit through the traps.
 drive_cluster() {
-  local node command exit_code
+  local node command
   while [ ${#pid_of[@]} -gt 0 ] && [ "${!pid_of[*]}" != agent ]; do
     reap_ended
-    if [ ! -t 0 ]; then # no terminal
+    tell_story
+    if [ ! -t 0 ] || ! read -r -t 0; then # no terminal, or no input
       pause
       continue
     fi
-    exit_code=0
-    read -r -t 1 node command || exit_code=$?
-    ((exit_code <= 128)) || continue # no input for a second
-    ((exit_code == 0)) || exit 0
+    read -r node command || exit 0
     [ -n "$node" ] || continue
     if [ -z "${pid_of[$node]:-}" ] || [ -z "${input_of[$node]:-}" ] || [ -z "$command" ]; then
       report "dev run: type the name of a node (${!input_of[*]}) and a command for it, such as: a find shop"

@@ -38,6 +38,7 @@ keep_replicas_running() { # keep_replicas_running NAME...
     done
     pause
     reap_ended
+    tell_story
   done
 }
 
@@ -55,7 +56,7 @@ Ice.Default.Locator=$locator
 Three things to try, in another terminal:
   1. See which replica is the master, and which are in sync:
        $tool replicas list $login
-  2. Kill the master, and watch here for took_over. It returns as a slave after 5 s:
+  2. Kill the master, and watch here how a slave takes over. The old master returns as a slave after 5 s:
        master=\$($tool replicas list -q $login | head -n 1)
        kill -9 \$(cat $folder/\$master/db/muster.lock)
   3. Ask the new master why it took over:

@@ -58,6 +58,7 @@ follow_registry() {
   while [[ ${!pid_of[*]} =~ master|slave ]]; do
     pause
     reap_ended
+    tell_story
   done
   die "no replica is left"
 }
@@ -70,7 +71,7 @@ wait_until_ready() { # wait_until_ready NAME COMMAND...
   until "${@:2}" >/dev/null 2>&1 </dev/null; do
     if ! kill -0 "${pid_of[$name]}" 2>/dev/null; then
       tail -n 20 "${log_of[$name]}" >&2
-      die "$name has ended before it answered; its log is ${log_of[$name]}"
+      die "$name exited before it answered; its log is ${log_of[$name]}"
     fi
     ((SECONDS < deadline)) || die "$name does not answer after 60 s; its log is ${log_of[$name]}"
     sleep 0.1
@@ -90,6 +91,7 @@ start_program() { # start_program NAME VERB
 deploy_examples() {
   local login=--Ice.Config=$data/client.conf deployed=''
   if grep -qsxF "$PWD" "$data/checkout"; then deployed=$("$muster" app list "$login"); fi
+  [ -z "$deployed" ] || report "dev run: the registry has loaded the data of the previous run"
   grep -qE '^Hello( |$)' <<<"$deployed" ||
     "$muster" app sync "$login" examples/grid/hello.xml "folder=$PWD/examples/grid" "user=$(id -un)" >/dev/null ||
     die "cannot deploy examples/grid/hello.xml"
@@ -175,7 +177,7 @@ The grid runs ($* node-1; data, configurations and logs: $data). Give this to yo
 
 Ice.Default.Locator=$locator
 
-Five things to try, in another terminal:
+Five things to try, in another terminal. This terminal reports each change in the grid.
   1. Call the Ice example. The node starts its server on demand:
        $client
        $tool servers list $login

@@ -1,4 +1,6 @@
-# Starts, follows and stops the programs of a demonstration. ./dev sources this file.
+# Starts and stops the programs of a demonstration. ./dev sources this file.
+
+source tools/demo/story.sh
 
 # Fails until Ninja has logged the greeter as finished.
 announce_greeter() {
@@ -47,7 +49,6 @@ lock_data() {
 exec_detached() { exec setsid setpriv --pdeathsig TERM "$@"; }
 
 declare -A pid_of=() log_of=()
-tail_pids=()
 stop_programs() { # stop_programs NAME...
   local name
   for name in "$@"; do kill -TERM "${pid_of[$name]}" 2>/dev/null || true; done
@@ -55,7 +56,7 @@ stop_programs() { # stop_programs NAME...
     local polls=0
     # A program that does not end within 20 s is stuck. A replica's database survives a kill.
     while kill -0 "${pid_of[$name]}" 2>/dev/null; do
-      ((polls++ < 200)) || { report "dev run: $name does not end; killing it"; kill -KILL "${pid_of[$name]}"; break; }
+      ((polls++ < 200)) || { report "dev run: $name has not exited after 20 s; killing it"; kill -KILL "${pid_of[$name]}"; break; }
       sleep 0.1
     done
     wait "${pid_of[$name]}" 2>/dev/null || true
@@ -64,15 +65,15 @@ stop_programs() { # stop_programs NAME...
 }
 
 stop_all() {
+  local exit_code=$? name
   trap '' INT TERM HUP
-  local pid name
   # Stop the node first, because its servers call a replica when they exit.
   [ -z "${pid_of[node-1]:-}" ] || stop_programs node-1
   # A master with an arbiter hands over, so it must not end together with its successor or with etcd.
   for name in "${!pid_of[@]}"; do [[ $name != replica-* ]] || stop_programs "$name"; done
   stop_programs "${!pid_of[@]}"
-  for pid in "${tail_pids[@]}"; do kill "$pid" 2>/dev/null || true; done
   wait
+  ((exit_code != 130)) || report "dev run: all programs have stopped; their data and logs stay in $data"
 }
 
 stop_all_on_exit() {
@@ -83,11 +84,6 @@ stop_all_on_exit() {
   trap 'exit 129' HUP
 }
 
-follow_log() { # follow_log NAME
-  tail --pid=$$ -n 0 -F "${log_of[$1]}" 2>/dev/null > >(exec sed -u "s/^/[$1] /") &
-  tail_pids+=($!)
-}
-
 # bash 5.2 loops forever if Ctrl-C arrives just as it begins to wait for a child. So from the moment that the user is
 # told to try things, the script uses only builtins: `print_input` replaces cat, and `pause` replaces sleep.
 print_input() {
@@ -95,7 +91,7 @@ print_input() {
   mapfile -t lines
   printf '%s\n' "${lines[@]}"
 }
-pause() { read -r -t 0.5 -u "$silent_pipe" || true; }
+pause() { read -r -t 0.1 -u "$silent_pipe" || true; }
 
 reap_ended() {
   local name exit_code
@@ -103,7 +99,7 @@ reap_ended() {
     ! kill -0 "${pid_of[$name]}" 2>/dev/null || continue
     exit_code=0
     { wait "${pid_of[$name]}" || exit_code=$?; } 2>/dev/null
-    report "dev run: $name has ended (exit code $exit_code); its log is ${log_of[$name]}"
+    report "dev run: $name has exited (exit code $exit_code); its log is ${log_of[$name]}"
     unset "pid_of[$name]"
   done
 }
