@@ -36,11 +36,11 @@ namespace muster::apps {
 [[nodiscard]] int run(const config::show_version& command);
 [[nodiscard]] int run(const config::complete_word& command);
 
-/// Prints Muster's version. Under the name of a program of IceGrid, it also prints on standard error what that would.
+/// Prints Muster's version. As `icegridnode` or `icegridregistry`, it also prints Ice's version on standard error.
 void print_version(std::string_view program);
 /// Prints one line on standard error: `program: error: message`.
 void print_error(std::string_view program, std::string_view message);
-/// Likewise, and keeps the error for `print_json_errors`. Only the main thread may call these three functions.
+/// Prints the error, and keeps it for `print_json_errors`. Only the main thread may call these three functions.
 void print_error(std::string_view program, const error& cause);
 /// Call it as soon as the command line is known to be valid.
 void set_json_errors(bool writes_json);

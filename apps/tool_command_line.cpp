@@ -135,7 +135,7 @@ std::vector<std::string> after_word(const std::string& word, std::span<const std
 result<command> parse_command(const verb_parser& verb, std::span<const std::string> arguments) {
   const std::string& name = verb.get_name();
   const auto rest = arguments.subspan(1);
-  // These commands are parsed before they run, so their errors do not begin with their names yet.
+  // These commands are parsed here, so the command's name must still be added to their errors.
   const auto as_command = [&](const auto& parsed) -> result<command> {
     if (parsed) return std::visit([](const auto& alternative) { return command{alternative}; }, *parsed);
     auto words = rest;
@@ -145,7 +145,7 @@ result<command> parse_command(const verb_parser& verb, std::span<const std::stri
   if (name == "node" && !rest.empty() && !rest.front().starts_with('-') && !verb.verbs_like(rest.front()).empty()) {
     return run_operate{after_word("nodes", rest)};
   }
-  // Only the released spelling takes a token's name in place of a verb.
+  // `muster token NAME` makes a token, but the alias `tokens` accepts only verbs.
   if (is_operate_command(name) || is_token_verb(arguments) || arguments.front() == "tokens") {
     return run_operate{after_word(name, rest)};
   }

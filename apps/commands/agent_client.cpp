@@ -92,7 +92,8 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
                 access->url);
   }
   if (answer->status == 200 || (answer->status == 503 && needs != need::replica)) return client;
-  // Without credentials, the file of the first token may still appear.
+  // A command without credentials reports `unavailable`, because the agent may be about to write the first token's
+  // file.
   const bool is_rejected = client.has_credentials() && (answer->status == 401 || answer->status == 429);
   return fail(is_rejected ? errc::permission_denied : errc::unavailable, "the agent at {} refuses: {}", access->url,
               refusal);
@@ -133,7 +134,7 @@ result<api::response> agent_client::call(const api::request& asked) const {
   if (!*is_rejected_) {
     auto answer = send(asked);
     if (!answer || answer->status != 401 || !has_credentials()) return answer;
-    // Only the replica that the request was passed on to may lack the token.
+    // The 401 may come from another replica that lacks the token, so check whether this agent still accepts it.
     if (const auto again = send({"GET", "/api/v1/caller"}); !again || again->status == 200) return answer;
     *is_rejected_ = true;
   }
@@ -229,7 +230,7 @@ result<grid_address> find_grid(std::string_view program, const property_argument
       print_warning_once("MUSTER_ADDR", "MUSTER_ADDR is ignored, because ICE_CONFIG is set too; unset one of them");
     }
     const auto locator = config::value_of(found.properties, "Ice.Default.Locator");
-    // Ice also reads forms that `parse_proxy` does not know, but all of them have options.
+    // Ice accepts proxies that `parse_proxy` cannot read, but each of those has an option such as ` -h`.
     const auto parsed = config::parse_proxy(locator);
     if (!locator.empty() && (parsed ? parsed->endpoints.empty() : locator.find(" -") == std::string::npos)) {
       return fail(ice::explain_bad_locator(locator));

@@ -13,10 +13,10 @@
 
 namespace muster::apps {
 
-/// A command's way to `/api/v1/` at an agent, or at a replica's HTTP port. Several threads may call it at once.
+/// The HTTP client with which a command calls `/api/v1/` at an agent or a replica. It is thread-safe.
 class agent_client {
  public:
-  /// What `/api/v1/caller` has said.
+  /// The answer of `/api/v1/caller`.
   struct greeting {
     std::string replica;
     std::string master;  ///< empty if there is none
@@ -27,23 +27,23 @@ class agent_client {
     bool takes_changes{false};  ///< the replica and its master have the route `/api/v1/changes`
   };
 
-  /// What a command needs.
+  /// Whether a command needs a replica, or only the agent.
   enum class need : std::uint8_t {
     replica,
-    only_agent,   ///< it may reach no replica; the greeting is empty then
+    only_agent,   ///< the agent need not reach a replica; without one, the greeting is empty
     local_token,  ///< like `only_agent`, and the credentials are only the files in a server agent's data directory
   };
 
   /// Finds the address and the credentials (docs/reference/command-line.md), and asks who answers there.
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties, need needs = need::replica);
 
-  /// Blocks, within a timeout. A change that waits for servers has none worth the name, so another thread should
-  /// meanwhile read: if the agent does not answer that, the change fails too. Once the credentials are rejected,
-  /// each call fails with `permission_denied`, and sends nothing.
+  /// Sends the request and blocks until the answer or a timeout. A change that waits for servers has a timeout of 24
+  /// hours, so another thread should poll meanwhile: if a poll gets no answer, the change fails too. Once the
+  /// credentials are rejected, each call fails with `permission_denied`, and sends nothing.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
   [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
   [[nodiscard]] bool has_only_root_token() const noexcept { return !root_token_.empty(); }
-  /// Adds the locator, the login and the authority for a session over Ice. What `properties` has already stays.
+  /// Adds the locator, the login and the CA file for a session over Ice. An existing login or CA file is kept.
   [[nodiscard]] result<config::property_map> complete_for_ice(config::property_map properties) const;
 
  private:
@@ -66,11 +66,12 @@ class agent_client {
 /// Where a command finds the grid.
 struct grid_address {
   config::property_map properties;
-  std::optional<agent_client> agent;  ///< absent if Ice's configuration leads the way
+  std::optional<agent_client> agent;  ///< absent if the command is configured to use Ice
   property_arguments arguments{};     ///< the part of `properties` that is on the command line
 
-  /// The agent, if applications can be changed through it. Otherwise that takes Ice: the user has named a locator or a
-  /// replica, the grid is older than 0.4.0, or the user has no rights at the agent but may have some at the registry.
+  /// Returns the agent if applications can be changed through it. Returns null if the change must use Ice: the user has
+  /// named a locator or a replica, the grid is older than 0.4.0, or the user has no rights at the agent but may have
+  /// some at the registry.
   [[nodiscard]] const agent_client* agent_for_changes() const;
   /// Call it when the command has decided to use only the agent.
   void warn_of_options_for_ice() const;

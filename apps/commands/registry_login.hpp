@@ -12,7 +12,7 @@
 
 namespace muster::apps {
 
-/// A tool's session with the registry that its command line leads to.
+/// Finds the registry that a command's options select, and logs in to it on demand.
 class registry_login {
  public:
   registry_login(std::vector<std::pair<std::string, std::string>> properties,

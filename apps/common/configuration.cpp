@@ -114,7 +114,8 @@ void warn_of_unknown_ice_properties(configuration& loaded) {
   }
 }
 
-/// `overridden` has the defaults for which another source has a value. The command line names no file.
+/// Warns if the file in ICE_CONFIG overrides one of the agent's defaults. `overridden` holds the defaults that another
+/// source has set. Call it only if the command line names no configuration file.
 void warn_of_overrides_by_environment(const property_arguments& arguments, const config::property_map& overridden,
                                       const configuration& loaded) {
   for (const auto& [name, value] : overridden) {
@@ -138,7 +139,7 @@ void translate_for_tool(const property_arguments& arguments, config::property_ma
       warn_of_unused(name, config::is_property_of_ice_38(name) ? "in Ice 3.7" : "in Ice; check its spelling");
     }
   }
-  // Ice would warn of each.
+  // Remove the remaining properties of Ice 3.8, because Ice 3.7 would warn of each one.
   std::erase_if(properties, [](const auto& one) {
     return config::is_property_of_ice_38(one.first) && ice::is_unknown_to_ice(one.first);
   });

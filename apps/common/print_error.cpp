@@ -30,7 +30,7 @@ std::optional<boost::json::array>& kept_errors() {
   return errors;
 }
 
-/// A stream has no orientation until its first use. Unlike its position, that also works for a pipe.
+/// `fwide` returns 0 until the stream's first use. Unlike `ftell`, this also works for a pipe.
 bool has_written_output() { return std::fwide(stdout, 0) != 0; }
 
 }  // namespace

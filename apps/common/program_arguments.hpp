@@ -52,7 +52,7 @@ void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string,
 void add_stable_option(CLI::App& parser, std::string& time);
 void add_down_option(CLI::App& parser, bool& allows_down_nodes);
 
-/// CLI11's validator for `--delay`: the complaint, or an empty text.
+/// CLI11's validator for `--delay`. Returns the error message, or an empty string for a valid value.
 [[nodiscard]] std::string check_delay(const std::string& value);
 
 /// CLI11's transformer for an option whose bare number counts `unit`s. It turns a time with a unit into that number.

@@ -5,8 +5,8 @@
 
 #include "apps/common/configuration.hpp"
 
-/// Warnings of what a command accepts on its command line, but does not use. A configuration file gets none of them,
-/// because other programs may share it. A command may connect many times, so each option gets only one warning.
+/// Warnings about command-line options that a command accepts but does not use. Configuration files cause no such
+/// warnings, because other programs may share them. Each option gets one warning, even if the command reconnects.
 namespace muster::apps {
 
 /// Whether the command line has this property or parameter.
@@ -16,10 +16,10 @@ namespace muster::apps {
 void print_warning_once(std::string_view name, const std::string& message);
 /// `name` is an option or a property. `circumstance` continues the sentence "NAME has no effect".
 void warn_of_unused(std::string_view name, std::string_view circumstance);
-/// Likewise for each argument whose name begins with one of the prefixes.
+/// Calls `warn_of_unused` for each argument whose name begins with one of the prefixes.
 void warn_of_unused_among(const property_arguments& arguments, std::initializer_list<std::string_view> prefixes,
                           std::string_view circumstance);
-/// Likewise for each argument but those with these names.
+/// Calls `warn_of_unused` for each argument whose name is not in `used`.
 void warn_of_unused_except(const property_arguments& arguments, std::initializer_list<std::string_view> used,
                            std::string_view circumstance);
 

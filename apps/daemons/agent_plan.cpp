@@ -46,15 +46,18 @@ result<agent_plan::server_address> read_server_address(const std::string& text) 
   return fail(errc::invalid_argument, "--join {}: expected HOST or HOST:PORT", text);
 }
 
-/// A possible default for --bind. The least one is the best, so the order of a name's addresses does not matter.
+/// A possible default for --bind. Candidates sort best first, so the choice does not depend on the order of DNS
+/// records.
 struct bind_candidate {
-  /// With the same --join on all servers, one of the addresses is `listed` for this machine.
+  /// `listed` means that --join has an address of this machine, which is usual if all servers have the same --join.
   enum class kind : std::uint8_t { listed, routed, for_containers, loopback };
 
   kind found_as{};
   std::size_t server_index{0};
   bool is_version_6{false};
-  std::ptrdiff_t distance{0};  ///< a server's own network is better than a default route, which any dead address has
+  /// Smaller if the address shares a longer prefix with the server's. This prefers the server's own network to the
+  /// default route, which also matches any dead address.
+  std::ptrdiff_t distance{0};
   config::ip_address address{};
 
   friend auto operator<=>(const bind_candidate&, const bind_candidate&) = default;
@@ -92,7 +95,7 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
       if (!candidate && !is_on_loopback(address) && unreached.empty()) unreached = host;
     }
   }
-  // Loopback and bridges exist before the real network does. They must not win just because that is late.
+  // During boot, loopback and bridges exist before the real network. Do not choose them while it may still come up.
   const bool may_improve =
       !best || best->found_as == kind::loopback || (best->found_as == kind::for_containers && network.external.empty());
   if (best && (unreached.empty() || !may_improve)) return to_text(best->address);
@@ -198,7 +201,7 @@ std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std
                      host.find(':') == host.npos ? host : '"' + host + '"', port);
 }
 
-/// Without this, anybody could register an adapter.
+/// Requires a certificate with a role at the server endpoints. Otherwise anybody could register an adapter.
 void restrict_server_endpoints(const config::property_map& given, config::property_map& out) {
   const std::string adapter_rule = "IceSSL.TrustOnly.Server.IceGrid.Registry.Server";
   // Only a rule of IceSSL combines with the operator's own rules, and leaves a plug-in's certificate verifier in place.
@@ -243,7 +246,7 @@ void add_server_properties(const agent_plan& plan, const config::property_map& g
 }
 
 std::string headline_of(const config::node_settings& settings, first_contact contact) {
-  // Its own replica opens that port only when it has joined, so the failure there is no cause.
+  // Ignore the failure at the agent's own replica, which opens its client port only after it has joined.
   const auto is_own = [&](const auto& failed) {
     return failed.first.starts_with(settings.registry->endpoints.client + ' ');
   };
@@ -304,7 +307,8 @@ result<void> check_addresses(const agent_plan& plan) {
 
 bool has_moved(const agent_plan& plan) {
   const auto source = default_bind_of(plan.servers);
-  // IPv6 often outlasts a short loss of IPv4. The agent would never move back, and its programs may not listen there.
+  // Ignore a change of the address family. IPv6 often outlasts a short loss of IPv4, but the agent would never switch
+  // back, and its programs may not listen on IPv6.
   const auto is_version_6 = [](const std::string& address) { return address.find(':') != std::string::npos; };
   return source && *source != plan.options.bind && is_version_6(*source) == is_version_6(plan.options.bind);
 }

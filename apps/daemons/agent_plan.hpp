@@ -24,10 +24,10 @@ struct agent_plan {
   config::agent_options options{};  ///< `name`, `bind` and `client` are set, and paths are absolute
   std::vector<server_address> servers{};
   bool is_beyond_loopback{false};
-  bool may_run_programs{true};  ///< by its certificate
+  bool may_run_programs{true};  ///< false if the certificate forbids programs
   bool starts_as_master{false};
 
-  /// Anybody on the network could then pose as a replica, and have programs run.
+  /// If this is true, anybody on the network could pose as a replica and tell the agent to run programs.
   [[nodiscard]] bool trusts_network() const noexcept { return options.is_insecure && is_beyond_loopback; }
 };
 
@@ -39,7 +39,7 @@ struct agent_plan {
 /// Fails with `unavailable` while the machine lacks an address at which the agent is to listen.
 [[nodiscard]] result<void> check_addresses(const agent_plan& plan);
 
-/// Whether another address than that of the plan now leads to the servers. It may block.
+/// Whether the route to the servers now uses a local address other than the plan's `bind`. It may block.
 [[nodiscard]] bool has_moved(const agent_plan& plan);
 
 /// Notes whether the `given` properties take the agent beyond loopback, and fails if the options do not allow that.

@@ -58,7 +58,7 @@ agent_process::~agent_process() {
   http_.reset();
   https_.reset();
   dns_.reset();
-  driver_.stop();  // it wakes the door and the resolver, so it ends first
+  driver_.stop();  // it wakes both front ends, so it must stop first
 }
 
 result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
@@ -98,7 +98,7 @@ os::passed_sockets agent_process::hand_over() {
   const auto http_deadline = deadline();
   http_->finish_hand_over(http_deadline, sockets);
   if (https_) https_->finish_hand_over(http_deadline, sockets);
-  // Resolvers have the least patience, so they are served longest.
+  // Hand over DNS last, because resolvers have the shortest timeouts.
   if (dns_) dns_->hand_over(deadline(), sockets);
   return sockets;
 }
@@ -106,7 +106,7 @@ os::passed_sockets agent_process::hand_over() {
 result<std::unique_ptr<os::http_server>> agent_process::start_http(const config::http_settings& wanted,
                                                                    ssl_ctx_st* certificate) {
   auto pages = collocated_ != nullptr ? collocated_->pages() : console_pages();
-  pages.erase("/metrics");  // the door asks who calls
+  pages.erase("/metrics");  // the front end serves this page, after checking the caller's right
   pages.try_emplace("/health", [this] { return health(); });
   pages.try_emplace("/health?writable", [this] {
     auto answer = health();

@@ -17,7 +17,7 @@ namespace muster::apps {
 /// sessions nor a replica to begin serving. Only the main thread calls it.
 class agent_process {
  public:
-  /// `settings` have an agent. `collocated` is null, or an open replica. It and `node` outlive this object.
+  /// `settings.agent` must be set. `collocated` is null, or an open replica. It and `node` must outlive this object.
   agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node, event_log& log);
   agent_process(const agent_process&) = delete;
   agent_process& operator=(const agent_process&) = delete;

@@ -20,7 +20,8 @@
 namespace muster::apps {
 namespace {
 
-/// What a program on trial prints last if it could start. Its name follows.
+/// Before a reload, the installed program checks the configuration in a trial run. On success, its last line is this
+/// text followed by the daemon's name.
 constexpr std::string_view trial_passed = "the configuration is valid for ";
 
 /// Fails if the installed program would not start, or could not read the stored data.
@@ -32,7 +33,7 @@ result<void> examine_successor(const daemon_description& description, const os::
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
   if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
-  // Later releases look at the stored data in their trial.
+  // Only since this release does the trial run check the stored data.
   if (!catalog::is_at_least(version->substr(name.size()), catalog::release_with::state_check_on_reload)) {
     return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
                 *version);
@@ -51,8 +52,8 @@ result<void> examine_successor(const daemon_description& description, const os::
               verdict->empty() ? "the installed program has ended without a word" : *verdict);
 }
 
-/// The text for the service manager. packaging/muster-systemd reads the outcome of a reload from it, and needs the time
-/// to tell that from the outcome of the one before.
+/// The status text for the service manager. packaging/muster-systemd reads a reload's outcome from it, and uses the
+/// timestamp to distinguish this reload from the previous one.
 std::string service_status(const daemon_description& description, std::string_view reload_outcome) {
   auto serves = fmt::format("{} {} serves", description.kind, description.name);
   if (reload_outcome.empty()) return serves;
@@ -138,7 +139,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
     if (!writes_to_log || !logs_to_standard_error) print_error(description.program, reason);
   }
-  // A daemon that ends by itself has crashed. Its programs go on, and its next process adopts them.
+  // Treat an exit that nobody requested like a crash: the programs keep running, and the next process adopts them.
   if (opened && !reason.empty() && !wants_reload && !wants_stop) (void)process->hand_over();
   process.reset();
   if (reason.empty()) log.write(event{severity::info, "stopped"}.with(description.kind, description.name));

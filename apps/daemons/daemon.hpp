@@ -37,7 +37,7 @@ class lifetime {
   /// `handler` gets the reason for each rejected reload, and must not block.
   void on_reload_refused(std::function<void(std::string)> handler);
   void refuse_reload(const std::string& reason);
-  /// A reload to an unusable certificate is rejected, unless the running daemon has one already.
+  /// A reload is rejected if the new certificate is unusable, unless the present one is unusable too.
   void set_has_unusable_certificate(bool has_one) noexcept { has_unusable_certificate_ = has_one; }
   [[nodiscard]] bool has_unusable_certificate() const noexcept { return has_unusable_certificate_; }
   /// Whether SIGINT has arrived after an earlier signal to stop.
@@ -71,9 +71,10 @@ class daemon_process {
   /// Stops cleanly, within a bounded time, and closes everything that was opened.
   virtual ~daemon_process() = default;
 
-  /// Instead of `open`, while another process runs with these data and ports: fails if `open` would after a reload.
+  /// Fails if `open` would fail after a reload. The trial run calls this instead of `open`, while the running daemon
+  /// still holds the data and the ports.
   [[nodiscard]] virtual result<void> check() = 0;
-  /// After a reload, and before `open`.
+  /// Takes over the previous process's sockets after a reload. Call it before `open`.
   virtual void inherit(os::passed_sockets&& /*sockets*/) {}
   /// Checks the files and other resources that the settings name, and locks the data directory. If it fails, do not
   /// call `start`. `on_ready` is called, on any thread, when the process begins to serve.

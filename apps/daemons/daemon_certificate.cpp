@@ -22,7 +22,8 @@ bool has_tls_locator(const config::property_map& properties) {
   return ice::has_secure_endpoint(config::value_of(properties, "Ice.Default.Locator"));
 }
 
-/// Without roles, a grid may have one CA for its servers and another for their clients, or verify no client at all.
+/// Without roles, a grid may have one CA for server certificates and another for client certificates, or may not verify
+/// clients at all.
 net::certificate_needs needs_of_any_daemon(const config::property_map& properties) {
   const auto number = [&](std::string_view name) { return config::parse_integer(config::value_of(properties, name)); };
   const bool has_roles = number("Muster.Tls.RequireRoles").value_or(0) > 0;

@@ -8,7 +8,7 @@
 /// What the daemons need of their certificates, and how they report a fault.
 namespace muster::apps {
 
-/// Whether one of the process's object adapters, or its way to the master, has an endpoint with TLS.
+/// Whether one of the process's object adapters, or its default locator, has a TLS endpoint.
 [[nodiscard]] bool ice_uses_tls(const config::property_map& properties);
 
 [[nodiscard]] net::certificate_needs certificate_needs_of(const config::registry_settings& settings,

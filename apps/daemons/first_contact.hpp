@@ -6,13 +6,13 @@
 
 namespace muster::apps {
 
-/// What a node has reached when it greets its operator.
+/// The state of a node's connections at startup, for the message that an agent prints.
 struct first_contact {
-  std::set<std::string> replicas{};               ///< the names of those with which it has a session
+  std::set<std::string> replicas{};               ///< the replicas with which the node has a session
   std::map<std::string, std::string> failures{};  ///< by the endpoint of a replica
-  std::string local_locator{};                    ///< its proxy, or empty
-  std::string trouble{};                          ///< of the replica in its own process, or empty
-  bool awaits_bootstrap{false};                   ///< that replica does
+  std::string local_locator{};                    ///< the local locator's proxy, or empty
+  std::string trouble{};                          ///< the collocated replica's problem, or empty
+  bool awaits_bootstrap{false};                   ///< the collocated replica waits for `muster bootstrap`
 };
 
 }  // namespace muster::apps

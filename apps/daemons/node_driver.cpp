@@ -305,7 +305,7 @@ void node_driver::inspect(const grid_node::inspection_job& job) {
                      request = job.request](const result<node_protocol::inspection_result>& outcome) {
     deliver(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
   };
-  // A descriptor may name any file as its log.
+  // A node that runs no programs reads no server logs either, because a descriptor may name any file as a log.
   if (job.server && !settings_.runs_programs) return done(fail(no_programs()));
   if (const auto* read = std::get_if<node_protocol::file_read>(&job.content);
       job.server && read != nullptr && read->log == node_protocol::last_lines_log) {

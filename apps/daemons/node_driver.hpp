@@ -36,7 +36,7 @@ class node_driver {
   [[nodiscard]] result<void> open();
   /// Call it before `start`. The servers get this locator, which must outlive the driver's stop.
   void use_local_locator(local_locator::server& locator) noexcept { local_locator_ = &locator; }
-  /// The communicator must have a default locator. Without a local one, the node's servers get that too.
+  /// The communicator must have a default locator. The node's servers use it too, unless there is a local locator.
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users, std::function<std::string()> certificate_warning);
@@ -48,28 +48,28 @@ class node_driver {
   };
   /// Call it before `start`.
   void share_with_agent(agent_inputs inputs) { agent_ = std::move(inputs); }
-  /// As `open` has found them.
+  /// Whether the state files that `open` read mark the node as drained.
   [[nodiscard]] bool was_drained() const { return host_->files().was_drained; }
-  /// Likewise.
+  /// The revocations that `open` read from the disk.
   [[nodiscard]] const trust::revocations& stored_revocations() const { return found_.revoked; }
-  /// The machine's picture of its grid. Never null. Any thread may call it.
+  /// Returns the node's current view of its grid, which is never null. Any thread may call it.
   [[nodiscard]] std::shared_ptr<const grid_node::grid_view> view() const { return view_.load(); }
   /// Call it on the thread that calls `start`.
   [[nodiscard]] first_contact contact();
   [[nodiscard]] uuid database() const { return view()->database; }
-  /// After `open`.
+  /// Call it after `open`.
   [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }
   /// These act on a session that the agent has heard of. Any thread may call them.
   void send_for_agent(node_protocol::link_id link, const bytes& content);
   void close_for_agent(node_protocol::link_id link);
-  /// After `start`: a further place at which to look for replicas.
+  /// Adds a locator at which to search for replicas. Call it after `start`.
   void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) {
     search_->add(locator, grid_node::found_by::hearsay);
   }
   void add_collocated_locator(const std::shared_ptr<Ice::ObjectPrx>& locator) { search_->add_collocated(locator); }
   /// Whether `open` has found the locators of all replicas that the node knows.
   [[nodiscard]] bool has_stored_locators() const;
-  /// After `start`.
+  /// Gives the local locator access to the core. Call it after `start`.
   [[nodiscard]] local_locator::node_access access();
   /// The locators of the replicas with which the node has sessions. Only the local locator calls it.
   [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> replica_locators(std::string_view preferred);
@@ -92,7 +92,7 @@ class node_driver {
   auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
   [[nodiscard]] result<void> recall();
-  /// The configured replicas may be down, or have lost their data.
+  /// Adds the stored replicas to the search, because the configured ones may be down or may have lost their data.
   void add_known_locators(const Ice::CommunicatorPtr& communicator);
   void apply_effects();
   void keep_measuring();

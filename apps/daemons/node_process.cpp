@@ -102,8 +102,8 @@ result<void> node_process::check() {
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
     return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
   }
-  // If the certificate is unusable already, a reload loses nothing, and an upgrade must still be possible. An
-  // older parent does not say, and expects this check only in a grid with roles.
+  // If the certificate is unusable already, a reload loses nothing, and an upgrade must still be possible. An older
+  // parent process does not report its certificate's state, and expects this check only in a grid with roles.
   const bool may_be_unusable =
       os::own_program::has_parent_unusable_certificate().value_or(!ice::requires_roles(*communicator_));
   if (const auto status = certificate_.status(); !status.is_usable() && !may_be_unusable) {
@@ -146,7 +146,7 @@ result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
 }
 
 void node_process::start_local_locator() {
-  // An agent's source hears most machines, and so knows most adapters.
+  // Prefer the agent's source replica. It is connected to the most machines, and so knows the most adapters.
   const auto replicas = [this] {
     return driver_.replica_locators(agent_ ? agent_->driver().current()->source_name : settings_.name);
   };
@@ -183,7 +183,8 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
   return {};
 }
 
-// The replica's first write would end the process again. But a grid's only replica still answers lookups until then.
+// Fails if the replica's disk is failing, because its first write would end the whole agent again. A grid's only
+// replica starts anyway, because it can answer lookups until that write.
 result<void> node_process::check_replica_disk() const {
   if (!settings_.agent || driver_.view()->known_replicas < 2) return {};
   const node_protocol::daemon_condition found{.disk_warning = probes::check_writing(settings_.registry->database.path)};
@@ -201,7 +202,8 @@ result<void> node_process::open_registry() {
   });
   const bool has_programs_to_run = settings_.agent && !driver_.database().is_none();
   if (opened || opened.error().code != errc::io_error || !has_programs_to_run) return opened;
-  // A failing disk harms only its own storage. The agent ends later, so that its next start tries the replica again.
+  // Run the agent without its replica, so that the failing disk does not affect the programs. The agent exits after a
+  // delay, so that its next start tries the replica again.
   registry_.reset();
   const auto& reason = opened.error().message;
   log_.write(event{severity::error, "replica_not_started"}.with("message", reason));
@@ -240,8 +242,8 @@ void node_process::start() {
     const bool starts_first = may_start_first && !lifetime_.wait(registry_ready_, own_replica_timeout);
     if (starts_first && !lifetime_.ends_within(/*timeout=*/{})) start_driver(/*collocated_locator=*/nullptr);
     if (!lifetime_.wait(registry_ready_, install_timeout)) {
-      // A replica without data may wait for an operator, whose `systemctl start` must return. Nor must a service
-      // manager end the agent's programs meanwhile.
+      // An empty replica may wait for `muster bootstrap`. Report readiness anyway, so that `systemctl start` returns
+      // and the service manager does not kill the agent's programs after a timeout.
       starts_first && registry_->is_empty() ? notify_ready() : greet();
     }
     if (!lifetime_.wait(registry_ready_)) return;
@@ -268,7 +270,8 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
   const auto locator = communicator_->getDefaultLocator();
   const auto endpoints = locator->ice_getEndpoints();
   if (!agent_ || endpoints.empty() || driver_.has_stored_locators()) return;
-  // The servers of --join may all be gone by now. Unlike the node's list, the agent's also has forgotten servers.
+  // The servers of --join may all be gone by now, so also try those that the agent remembers. Unlike the node's list,
+  // this includes servers that the grid has forgotten.
   for (const auto& server : agent_->driver().former_servers()) {
     const auto address = config::parse_host_port(server);
     if (!address) continue;
@@ -277,7 +280,7 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
           R"(any:{} -h "{}" -p {})", ice::is_secure(endpoints.front()) ? "ssl" : "tcp", address->host, address->port));
       driver_.add_locator(locator->ice_endpoints(found->ice_getEndpoints()));
     } catch (const Ice::LocalException&) {
-      // A file without an envelope may be damaged. The next replica that answers replaces it.
+      // The file may be corrupt, since an old one has no checksum. It is rewritten when the next replica answers.
     }
   }
 }

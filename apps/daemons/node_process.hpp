@@ -51,7 +51,7 @@ class node_process final : public daemon_process {
   [[nodiscard]] result<void> open_registry();
   [[nodiscard]] result<void> open_agent(os::passed_sockets inherited);
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
-  /// A script may use the token as soon as the daemon is ready. The wait is bounded.
+  /// Waits, for a limited time, until the first token is stored. A script may use it as soon as the daemon is ready.
   void await_first_token();
   /// Returns the warning about the certificate, if any. Any thread may call it.
   std::string check_certificate();

@@ -6,7 +6,8 @@
 
 namespace muster::apps {
 
-/// For a program on trial: fails if it could not listen at one of its ports once its parent process has given way.
+/// Part of the trial run before a reload: fails if a port could not be opened even after the running daemon releases
+/// its own ports.
 [[nodiscard]] result<void> check_ports(const config::node_settings& settings, const config::property_map& properties);
 
 }  // namespace muster::apps

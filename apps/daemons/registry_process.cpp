@@ -255,7 +255,7 @@ registry::audit_sink replica_core::make_audit_sink() {
 result<registry::trust_ports> replica_core::open_trust(const own_node& node) {
   auto machines = open_kept_file(storage_.directory, "machines", log_);
   auto revocations = open_kept_file(storage_.directory, "revocations", log_);
-  // A replica that started without these would trust whom it must not.
+  // Without these files, the replica would accept revoked certificates, so it must not start.
   if (!machines || !revocations) return fail(machines ? revocations.error() : machines.error());
   registry::trust_ports out{*std::move(machines), *std::move(revocations), node.revoked};
   if (settings_.requires_roles) {
@@ -359,7 +359,7 @@ void replica_core::pass_role_on() {
   if (arbiter() == nullptr || !has_started_) return;
   await_stop_step(
       [this](const std::function<void()>& done) {
-        // The first choice may have fallen silent just now.
+        // Try twice, because the first slave that is chosen may have just failed.
         service_->roles().hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
           if (!outcome) {
             log_.write(event{severity::warning, "handover_failed"}.with("message", outcome.error().message));

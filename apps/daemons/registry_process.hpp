@@ -41,9 +41,9 @@
 
 namespace muster::apps {
 
-/// A replica's settings, and all that it makes of them before it opens the database or a port.
+/// A replica's settings, and the objects that are created from them before the database or any port is opened.
 struct replica_setup {
-  /// Their threads call back into the core. So the core takes them over, and ends them before its other members.
+  /// The threads of these workers call into `replica_core`, so it takes ownership and destroys them first.
   struct workers {
     std::unique_ptr<os::crypt_password_worker> client_passwords;
     std::unique_ptr<os::crypt_password_worker> admin_passwords;
@@ -99,8 +99,8 @@ struct own_node {
   trust::revocations revoked{};
 };
 
-/// The replica's service with its strands, its Ice adapters, and the doors that its strand wakes. They call each other
-/// from several threads, so the destructor stops all threads before the first member ends.
+/// Owns the replica's service, its strands, its Ice adapters, and its front ends for HTTP and DNS. These call each
+/// other from several threads, so the destructor stops all threads before any member is destroyed.
 class replica_core {
  public:
   replica_core(replica_setup& setup, replica_storage& storage) : setup_{setup}, storage_{storage} {}
@@ -205,7 +205,7 @@ class registry_process final : public daemon_process {
   /// Whether this replica is about to store the first token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
 
-  /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
+  /// Whether the replica has set a corrupt database aside and has no new one yet. Any thread may call it after `open`.
   [[nodiscard]] bool has_lost_database() const { return core_->service().current()->past.is_lost; }
   [[nodiscard]] bool is_empty() const { return core_->service().current()->term.is_none(); }
   [[nodiscard]] bool awaits_founding() const { return core_->service().current()->past.awaits_founding; }
@@ -219,7 +219,8 @@ class registry_process final : public daemon_process {
 
  private:
   [[nodiscard]] result<void> open_storage();
-  /// A replica that has never reached IceGrid knows no stock server, so its clients are better off at a stock slave.
+  /// During a migration, keeps clients out until this replica has first reached IceGrid. Until then it knows none of
+  /// IceGrid's servers, so clients get better answers from an IceGrid slave.
   [[nodiscard]] result<void> hold_clients_for_icegrid(const os::data_directory& directory);
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] os::health health() const;

@@ -12,8 +12,8 @@
 namespace muster::apps {
 namespace {
 
-/// Checksums that are added to a database of format 1 vouch for nothing, so its rows are decoded first. So are those
-/// that an operator wants to replace.
+/// Decodes all rows to detect corruption, in two cases: the database has format 1, where newly added checksums would
+/// hide existing corruption, or the operator is replacing it with `--initdb-from-replica`.
 result<void> check_rows_decode(const os::data_directory& directory, const config::start_options& start) {
   auto database = os::database_reader::open(directory.path());
   if (!database && database.error().code == errc::io_error) return fail(database.error());

@@ -11,9 +11,9 @@
 
 namespace muster::apps {
 
-/// Opens the database of a starting replica. It marks a copy for a new term. It repairs damage if the file alone allows
-/// that, and otherwise sets the file aside if another replica may supply the data. Else it fails, names the remedy and
-/// changes nothing. `directory` and `log` must outlive the store.
+/// Opens the database of a starting replica. A copied database is marked for a new term. A corrupt one is repaired if
+/// no needed data is lost, or else set aside if another replica may supply the data. Otherwise the call fails, names
+/// the remedy and changes nothing. `directory` and `log` must outlive the store.
 [[nodiscard]] result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_directory& directory,
                                                                             const config::registry_settings& settings,
                                                                             event_log& log);
@@ -23,8 +23,8 @@ namespace muster::apps {
                                                        const config::registry_settings& settings,
                                                        const registry::backup& data);
 
-/// A file that cannot be read costs only the memory of missing agents, so it does not keep the replica from starting.
-/// The replica then leaves it alone, because the next start may be able to read it.
+/// Opens the list of known agents. It only serves to report missing agents, so the replica starts even if the file is
+/// unreadable. The file is then not overwritten, because the next start may be able to read it.
 [[nodiscard]] registry::kept_file open_roster_file(const os::data_directory& directory, event_log& log);
 
 /// Fails like `os::state_file::load`.

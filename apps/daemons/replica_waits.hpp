@@ -9,8 +9,8 @@
 
 namespace muster::apps {
 
-/// What a replica waits for until it serves and its grid accepts changes. Empty if it waits for nothing. `is_open`
-/// tells whether its client endpoints are open.
+/// Says why the replica does not serve yet, or why its grid accepts no changes. Empty if it waits for nothing.
+/// `is_open` tells whether its client endpoints are open.
 [[nodiscard]] std::string waiting_reason(const registry::published_state& state, bool is_open);
 
 /// Logs each reason for waiting that lasts longer than an ordinary start or failover, once.

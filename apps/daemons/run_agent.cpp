@@ -21,7 +21,7 @@ namespace {
 /// A node that runs as root starts servers as other users, who must reach their folders below this one.
 constexpr mode_t data_folder_mode = 0755;
 
-/// The agent's folder, which it makes if necessary. With --dev it is a new one, which goes with this object.
+/// Creates the agent's data directory. With --dev the directory is temporary, and the destructor removes it.
 class data_folder {
  public:
   explicit data_folder(config::agent_options& options) : options_{options} {
@@ -53,7 +53,7 @@ class data_folder {
   bool is_temporary_{false};
 };
 
-/// In the syntax of Ice's configuration files.
+/// Escapes a value for an Ice configuration file.
 std::string escaped_value(std::string_view value) {
   std::string out;
   for (std::size_t i = 0; i < value.size(); ++i) {
@@ -76,7 +76,7 @@ result<agent_plan> await_plan(std::string_view program, const config::agent_comm
   return usable.and_then([&] { return plan; });
 }
 
-/// A shell may have exported a client's file. With its locator, the agent of a trial would not join its own replica.
+/// ICE_CONFIG may name a client's file. With that file's locator, a --dev agent would not join its own replica.
 void ignore_exported_locator(std::string_view program, property_arguments& arguments) {
   if (has_argument(arguments, "Ice.Config") || has_argument(arguments, "Ice.Default.Locator")) return;
   const auto exported = ice::load_properties({}).value_or(config::property_map{});
@@ -123,12 +123,13 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     case action::run: break;
   }
   drop_recovery_after_reload(line->start);
-  line->start.force |= line->options.is_dev;  // a trial must never give way to a real grid, and take its data
+  line->start.force |= line->options.is_dev;  // --dev must never join a real grid and copy its data
 
   auto plan = await_plan(program, *line);
   if (!plan) return fail_start(program, plan.error());
   data_folder folder{plan->options};
-  // The properties name the temporary folder. Any other is made only once they have proved valid.
+  // Create a temporary directory now, because the properties contain its name. A permanent one is created only after
+  // the properties have been validated.
   const bool needs_folder_first = plan->options.is_dev && !plan->options.prints_config;
   if (const auto created = needs_folder_first ? folder.create() : result<void>{}; !created) {
     return fail_start(program, created.error());
@@ -165,7 +166,8 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
                                                   process_lifetime);
     if (parsed->settings.agent) process->set_greeting(std::bind_front(greeting_of, *plan, parsed->settings));
     if (plan->options.is_dev) process->make_stop_interactive();
-    // The successor finds the new address. A server keeps its own, because the others look for it there.
+    // If a client agent's address changes, a reload finds the new one. A server agent keeps its address, because the
+    // other machines look for it there.
     const auto& agent = parsed->settings.agent;
     if (agent && line->options.bind.empty() && !plan->options.is_server && agent->address == plan->options.bind) {
       process->on_address_lost([&plan] {

@@ -24,7 +24,7 @@ The page is generated from the tree of commands in `apps/`. To update it, run
 `MUSTER_REWRITE_EXPECTED=1 ./dev test --filter command_tree`.
 )";
 
-/// The command that has first explained a term with this text.
+/// Maps a term and its explanation to the first command that has them.
 using explanations = std::map<std::pair<std::string, std::string>, std::string>;
 
 bool has_parameters(const page_section& section) { return section.title == "Arguments" || section.title == "Options"; }
@@ -52,7 +52,7 @@ std::string markdown_table(const std::vector<page_entry>& entries) {
   return out;
 }
 
-/// A table of the entries that are new, and a sentence with `links` and those to the other entries.
+/// Formats a table of the entries that no earlier command has, and a sentence with links to the others and `links`.
 std::string markdown_entries(const std::vector<page_entry>& entries, const std::string& command,
                              explanations& explained, const std::vector<std::string>& links = {}) {
   std::vector<page_entry> own;
@@ -87,7 +87,7 @@ std::string markdown_parameters(const command_page& page, explanations& explaine
   return markdown_entries(entries, page.name, explained, links);
 }
 
-/// Their own sections follow at once.
+/// Lists the verbs only as links, because their own sections follow directly.
 std::string markdown_verbs(const std::vector<page_entry>& verbs) {
   std::vector<std::string> links;
   links.reserve(verbs.size());

@@ -38,7 +38,7 @@ struct app_command_line {
   /// Names of `<target>` elements to select, and variables as `NAME=VALUE`. They apply to all files.
   std::vector<std::string> targets_and_variables{};
   std::vector<std::string> names{};  ///< names of applications
-  std::string name{};                ///< for a verb that takes only one
+  std::string name{};                ///< the application, for a verb that takes only one
   std::string default_templates{};   ///< a file name; if empty, the templates come from the registry
   bool writes_json{};
   bool is_dry_run{};        ///< also set for `diff`

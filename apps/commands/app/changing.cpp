@@ -139,7 +139,8 @@ void check_targets(const config::app_command_line& line, const std::vector<plann
   }
 }
 
-/// The copy may show a change that is not acknowledged, such as an earlier attempt at the same command.
+/// Adds an error if the master cannot confirm its data. The checks may then have failed on an unacknowledged change,
+/// such as an earlier attempt at the same command.
 void report_if_unconfirmed(const grid_connection& grid, report& out) {
   const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
   if (!answer || answer->status < 500) return;  // IceGrid and older releases cannot tell
@@ -173,7 +174,7 @@ result<void> send_rolling_change(const config::app_command_line& line, const pla
   return access.connect().map([](const auto*) {});
 }
 
-/// `access` is connected before, and after a success.
+/// `access` must be connected. After a success it is still connected, perhaps to a new master.
 result<void> send_change(const config::app_command_line& line, const planned_change& change, registry_access& access) {
   if (line.rolls && change.before != nullptr) return send_rolling_change(line, change, access);
   const auto& grid = **access.connect();
@@ -227,7 +228,7 @@ void warn_of_unseen_nodes(const std::vector<valid_file>& files, const grid_conne
   }
 }
 
-/// The report lists the servers as changed, although some may still run as before.
+/// Warns of nodes that are down. The report lists their servers as changed, although these may still run as before.
 void warn_of_down_nodes(const planned_change& change, const grid_connection& grid, report& out) {
   if (!change.after) return;
   std::set<std::string> ids{change.servers.changed.begin(), change.servers.changed.end()};
@@ -248,7 +249,7 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
   }
 }
 
-/// The master also refuses to overrun a running rollout, but by then an earlier file may be deployed.
+/// Checks for unfinished rollouts before any file is deployed. The master checks this too, but one file at a time.
 void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
                     const grid_connection& grid, report& out) {
   const auto rollouts = member_of_applications(grid, "rollout");

@@ -17,8 +17,8 @@ void describe_applications(const config::app_command_line& line, report& out);
 /// `diff` and `--dry-run` send no changes.
 void change_applications(const config::app_command_line& line, report& out);
 
-/// One member of each item of `/api/v1/applications`, by the name of its application. It leaves out those that are null
-/// or missing, as all are with IceGrid.
+/// Maps each application's name to one member of its item in `/api/v1/applications`. Null and missing members are left
+/// out, so the result is empty with IceGrid.
 [[nodiscard]] boost::json::object member_of_applications(const grid_connection& grid, std::string_view member);
 
 void show_history(const config::app_command_line& line, report& out);

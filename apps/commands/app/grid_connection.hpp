@@ -9,17 +9,17 @@
 
 namespace muster::apps::app {
 
-/// What `muster app` asks of a grid. All calls block, and several threads may make them at once.
+/// The connection through which `muster app` calls a grid. All calls block, and are thread-safe.
 class grid_connection {
  public:
   virtual ~grid_connection() = default;
 
-  /// The oldest first.
+  /// Returns all applications, the oldest first.
   [[nodiscard]] virtual result<std::vector<IceGrid::ApplicationInfo>> applications() = 0;
   /// Call it after `applications`.
   [[nodiscard]] virtual result<std::vector<std::string>> seen_nodes() const = 0;
   [[nodiscard]] virtual result<IceGrid::ApplicationDescriptor> default_templates() const = 0;
-  /// False if that is unknown.
+  /// Returns false if the server's state is unknown.
   [[nodiscard]] virtual bool is_inactive(const std::string& server) const = 0;
   /// 0 if the server has no process, or if that is unknown.
   [[nodiscard]] virtual int pid_of(const std::string& server) const = 0;
@@ -44,8 +44,8 @@ class grid_connection {
 /// The parameters for the options --delay, --stable, --allow-down and --force.
 [[nodiscard]] operate::pairs rollout_parameters(const config::app_command_line& line);
 
-/// Uses the routes. For writing, it reads from the master what the result of a change depends on. The agent must
-/// outlive the connection.
+/// Uses the HTTP routes. A connection for writing sends the reads on which a change depends to the master. The agent
+/// must outlive the connection.
 [[nodiscard]] std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent,
                                                                ice::admin_client::purpose purpose);
 /// Uses `IceGrid::Admin`, so it works with IceGrid too. The session must outlive the connection.

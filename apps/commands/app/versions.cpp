@@ -56,7 +56,7 @@ result<json::value> request_rollback(const config::app_command_line& line, const
   if (line.starts_first || line.stops_first) {
     parameters.emplace_back("start-first", line.starts_first ? "true" : "false");
   }
-  // If another master completes the rollback, only this answer tells what it has done.
+  // Fetch the summary first. If a new master completes the rollback, the POST below returns none.
   auto change = grid.call_route("GET", {"applications", line.name, "rollback"}, parameters);
   if (!change || line.is_dry_run) return change;
   change->as_object().erase("changes");

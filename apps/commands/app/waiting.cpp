@@ -1,4 +1,4 @@
-// What `muster app` does while the master waits for servers or drives a rollout.
+// Shows progress while the master waits for servers or drives a rollout, and runs `muster app resume` and `undo`.
 
 #include <algorithm>
 #include <future>

@@ -9,12 +9,12 @@
 
 namespace muster::apps::backup {
 
-/// One state of the master, or of any replica, which that replica keeps from `begin` to `end`.
+/// Downloads a snapshot of a replica's data. The replica holds the snapshot from `begin` to `end`.
 class download {
  public:
   explicit download(const operate::api_client& source) : source_{source} {}
 
-  /// Returns what the replica says of that state.
+  /// Takes the snapshot at the master, or with `may_be_stale` at any replica, and returns its metadata.
   [[nodiscard]] result<boost::json::value> begin(bool may_be_stale) {
     place_ = {{"stale", may_be_stale ? "true" : "false"}};
     return source_.call("POST", {"backups", id_}, place_);
@@ -23,7 +23,7 @@ class download {
     const auto rows_of = [](const boost::json::value& part) { return bytes_from_base64(operate::field(part, "rows")); };
     return registry::read_row_stream([&] { return source_.call("GET", {"backups", id_}, place_).map(rows_of); }, take);
   }
-  /// With `is_saved`, the replica records an event, and for a master's data the time for its metric.
+  /// Releases the snapshot. With `is_saved`, the replica logs an event, and a master updates its last-backup metric.
   void end(bool is_saved) const {
     (void)source_.call("DELETE", {"backups", id_}, {place_.front(), {"saved", is_saved ? "true" : "false"}});
   }

@@ -64,7 +64,8 @@ std::vector<std::string> deployments_of(const restore_step& step, const catalog:
   return out;
 }
 
-/// Fails if the steps need an option that the line lacks. A server that moves to a dead node would stop where it runs.
+/// Fails if the steps need `--force` or `--allow-down` and the option is missing. Moving a server to a dead node needs
+/// `--allow-down`, because the server would stop on its present node and start nowhere.
 result<void> check_consent(std::span<const restore_step> steps, const catalog::state& current,
                            const operate::command_line& line, const operate::api_client& master) {
   if (!option_of(line, "force") && std::ranges::any_of(steps, &restore_step::removes)) {

@@ -60,9 +60,9 @@ bool rolls_servers(const restore_step& step, const catalog::application* before)
 result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
                                             const operate::api_client& master, bool allows_down) {
   operate::pairs parameters;
-  // An update that stops no server in turn has no instance to protect, and must not wait for nodes that are down.
+  // An update that restarts no server has no instance to protect, so it must not wait for nodes that are down.
   if (allows_down || (before != nullptr && !rolls_servers(step, before))) parameters.emplace_back("allow-down", "true");
-  // A new application does not roll, but with this the master protects the servers that nodes have kept.
+  // A new application has no rollout, but `rolling` makes the master protect the servers that nodes have kept.
   if (before == nullptr) parameters.emplace_back("rolling", "true");
   auto change = step.changes.front();
   if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {
@@ -85,7 +85,7 @@ result<void> restore_application(const restore_step& step, const catalog::state&
   auto answer = std::async(std::launch::async, [&] {
     return send_application(step, planned_from.find_application(step.subject), master, allows_down);
   });
-  // A rollout has no timeout, but it fails together with a read that gets no answer.
+  // A rollout has no timeout, so poll the master meanwhile. A poll without an answer also fails the waiting request.
   while (answer.wait_for(std::chrono::seconds{2}) != std::future_status::ready)
     (void)master.call("GET", {"counters"}, {{"at", "master"}});
   const auto outcome = answer.get();

@@ -12,7 +12,7 @@
 namespace muster::config {
 namespace {
 
-/// The name that the help gives to a value says what completion offers for it. Other names get nothing.
+/// Maps the name of a value in the help to the kind of completion for it.
 constexpr auto kinds_of_values = std::to_array<std::pair<std::string_view, completion_kind>>({
     {"APP", completion_kind::application},
     {"DATABASE", completion_kind::folder},
@@ -52,7 +52,7 @@ void offer_values(const CLI::Option& option, complete_word& plan) {
   if (delimiter != std::string::npos) plan.lead = plan.typed.substr(0, delimiter + 1);
 }
 
-/// What the finished arguments after the verb say.
+/// A summary of the arguments between the verb and the word that is being completed.
 struct typed_arguments {
   std::size_t operand_count{0};
   const CLI::Option* open_option{};  ///< the last argument is this option, so its value comes next

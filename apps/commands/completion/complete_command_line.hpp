@@ -9,7 +9,7 @@ namespace muster::config {
 
 class verb_parser;
 
-/// What a shell can offer that the tree of commands does not know: paths, and the names in a grid.
+/// The kinds of candidates that are not in the tree of commands: paths, and the names in a grid.
 enum class completion_kind { file, folder, application, group, instance, node, replica, server, service, tag, token };
 
 /// `muster __complete HEAD WORD`, which the scripts of `muster completion` call. Together the two arguments are the
@@ -20,9 +20,9 @@ struct complete_word {
   std::vector<std::string> words{};      ///< the candidates that the tree knows
   std::vector<completion_kind> kinds{};  ///< the kinds of further candidates
   std::string typed{};                   ///< the unfinished argument, without quotes
-  std::string lead{};                    ///< its part before the candidate, such as "--on=a,"
-  std::size_t kept_bytes{};              ///< how much of it is in HEAD; bash begins a new WORD after `=` and `:`
-  std::vector<std::pair<std::string, std::string>> properties{};  ///< those of the line, which lead to the grid
+  std::string lead{};                    ///< the part of `typed` before the candidate, such as "--on=a,"
+  std::size_t kept_bytes{};              ///< how much of `typed` is in HEAD; bash begins a new WORD after `=` and `:`
+  std::vector<std::pair<std::string, std::string>> properties{};  ///< the connection properties on the command line
 };
 
 /// Splits a line as a shell does, but expands nothing. The last word is the unfinished one, and may be empty.

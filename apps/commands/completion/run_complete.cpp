@@ -50,7 +50,7 @@ class live_names {
   }
 
   void add_name(std::string name) {
-    // A control character could steer the terminal, or end the line of the name.
+    // A control character could start an escape sequence in the terminal, or split the name over two lines.
     if (printable(name) == name) names_.push_back(std::move(name));
   }
 

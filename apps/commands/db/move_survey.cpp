@@ -33,7 +33,7 @@ result<configurations> load_stock_files(const std::vector<std::string>& files) {
   return out;
 }
 
-/// Empty unless the proxy has exactly one.
+/// Returns the proxy's TCP port, or an empty string if it has none or several.
 std::string only_port_of(const Ice::ObjectPrx& proxy) {
   std::set<int> ports;
   for (const auto& endpoint : proxy.ice_getEndpoints()) {
@@ -57,7 +57,7 @@ config::property_map stock_ports_of(const ice::admin_client& client) {
   return out;
 }
 
-/// Adds the registries that have no file to `known`.
+/// Appends the obstacles to a migration to `out`. Fetches the properties of each registry that is missing in `known`.
 result<void> look_for_obstacles(const ice::admin_client& client, configurations& known,
                                 std::vector<std::string>& out) try {
   auto names = client.proxy()->getAllRegistryNames();
@@ -83,7 +83,8 @@ result<void> look_for_obstacles(const ice::admin_client& client, configurations&
   return fail(ice::to_error(std::current_exception()));
 }
 
-/// The move restarts the node in which the master runs, at a moment when no locator answers.
+/// Finds the servers on the master's collocated node that will need a repair. The migration restarts that node at a
+/// moment when no locator answers.
 ice::server_repairs repairs_for(const std::string& node, const catalog::state& deployed,
                                 const ice::server_states& servers) {
   const auto find_there = [&](const std::string& id) {

@@ -103,8 +103,8 @@ bool replaces_descriptor(const catalog::change& change) {
          std::holds_alternative<catalog::update_application>(change);
 }
 
-/// A saved descriptor lacks the servers that the new master has added, and nodes erase the data of removed servers.
-/// So this tries the changes on a copy of the master's applications.
+/// Rejects a saved change that would delete a server's data, by trying it on a copy of the master's applications. A
+/// saved descriptor lacks the servers that the new master has added, and nodes erase the data of removed servers.
 class erasure_check {
  public:
   explicit erasure_check(catalog::state deployed) : deployed_{std::move(deployed)} {}
@@ -112,7 +112,7 @@ class erasure_check {
   [[nodiscard]] result<void> admit(const catalog::change& change) {
     auto next = rehearsed_;
     std::vector<catalog::row> unused_rows;
-    if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};  // the master has the last word
+    if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};  // let the master decide
     if (const auto erased = replaces_descriptor(change) ? find_erased(next) : names{}; !erased.empty()) {
       return fail(errc::conflict, "it would remove '{}' with its data; deploy a merged descriptor, or use --force",
                   fmt::join(erased, "', '"));

@@ -238,7 +238,7 @@ result<void> import_data(const config::import_database& command) {
 }  // namespace
 
 int run(const config::export_database& command) {
-  set_json_errors(command.writes_json && command.file != "-");  // a reader would take the errors for the export
+  set_json_errors(command.writes_json && command.file != "-");  // JSON errors on stdout would look like the export
   const auto outcome = export_data(command);
   if (!outcome) print_error("muster db export", outcome.error());
   return outcome ? 0 : 1;

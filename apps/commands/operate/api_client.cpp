@@ -10,8 +10,8 @@ namespace muster::apps::operate {
 
 namespace {
 
-/// An agent does not choose the replica that answers. But it can pass a promotion on: to the master, and from 0.7.0 on
-/// also to a slave without one.
+/// Whether the command can use the agent instead of Ice. An agent cannot send a request to a named replica, except for
+/// a promotion: that is forwarded to the master, and since 0.7.0 also to a slave that has no master.
 bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose use) {
   if (!grid.agent) return false;
   const auto replica = config::value_of(grid.properties, "IceGridAdmin.Replica");
@@ -21,7 +21,8 @@ bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose u
   return use == ice::admin_client::purpose::for_promoting && (!peer.master.empty() || cannot_use_ice);
 }
 
-/// A command sends only routes and parameters that its own release knows.
+/// Suggests an upgrade if the replica does not know the route or a parameter, which means that it is older than this
+/// command. Released replicas have no separate code for these cases, so only the text identifies them.
 std::string with_version_hint(const std::string& refusal) {
   const bool is_not_understood =
       refusal.starts_with("this replica has no such route") ||

@@ -15,8 +15,8 @@ namespace muster::apps::operate {
 namespace json = boost::json;
 using pairs = config::operate_command_line::pairs;
 
-/// Calls the routes through an agent. With a locator, it calls those of the master, or without one those of a slave.
-/// Several threads may call it at once.
+/// Calls the routes of `/api/v1/` through an agent, or over Ice if a locator is configured. Over Ice it calls the
+/// master, or a slave if there is no master. It is thread-safe.
 class api_client {
  public:
   /// Logs in. If that fails, each call returns the error.
@@ -27,7 +27,7 @@ class api_client {
   /// if the replica has refused; any other means that the session is of no further use.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
                                          const pairs& parameters = {}, std::string body = {}) const;
-  /// Whether an agent takes the calls, no replica is named, and a master answers those with `at=master`.
+  /// Whether `at=master` works: the calls go to an agent, the user has named no replica, and the master supports it.
   [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
   /// Whether the user has chosen the replica that answers.
   [[nodiscard]] bool names_replica() const { return names_replica_; }
@@ -42,7 +42,7 @@ class api_client {
 
 using route_caller = std::function<result<api::response>(const api::request&)>;
 
-/// Like `api_client::call`, on any way to the routes.
+/// Like `api_client::call`, but sends the request with `call`.
 [[nodiscard]] result<json::value> call_route(const route_caller& call, const std::string& method,
                                              std::initializer_list<std::string_view> path, const pairs& parameters = {},
                                              std::string content = {});

@@ -17,7 +17,7 @@ namespace {
 
 constexpr int status_with_problems = 3;
 
-/// What `--watch` compares where it appends to its output: all but what changes by itself.
+/// Removes the fields that change all the time, so that `--watch` appends output only for real changes.
 json::value without_drift(json::value status) {
   for (auto& problem : status.at("problems").as_array()) problem.as_object().erase("age_s");
   for (auto& node : status.at("nodes").as_array()) node.as_object().erase("load");
@@ -89,7 +89,8 @@ std::string application_given_as_id(const command_line& line, const api_client& 
   return registry.call("GET", {"servers"}, {{"app", name}}) ? name : "";
 }
 
-/// After a selection was refused. Only the logs are shown for the application; a change must be asked for exactly.
+/// Handles a rejected selection whose id may be an application's name. `logs` then shows that application's logs. Other
+/// verbs only suggest `--app`, because a change must not rely on a guess.
 result<int> try_application(command_line line, const api_client& registry, const error& refusal) {
   line.name = refusal.code == errc::conflict ? application_given_as_id(line, registry) : "";
   if (line.name.empty()) return fail(refusal);
@@ -158,7 +159,7 @@ result<int> promote_replica(const command_line& line) {
     return registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
   };
   auto replicas = promote();
-  // Just after a master's failure, a slave still passes the command on to it. By now the slave knows better.
+  // A slave may have forwarded the command to a master that had just failed. It has noticed by now, so retry once.
   if (!replicas && replicas.error().code == errc::outcome_unknown) replicas = promote();
   if (!replicas) return fail(replicas.error());
   fmt::print("{}", line.writes_json ? json_line(*replicas) : printable(line.name) + ": master\n");

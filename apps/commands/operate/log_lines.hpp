@@ -16,7 +16,7 @@ struct log_line {
   std::size_t shown_bytes{0};  ///< for the receiver of unfinished lines
 };
 
-/// Puts the pieces of one file together to lines. Of a journal, it joins the parts of each line that was interrupted.
+/// Assembles the chunks of one log file into lines. In a journal, it also rejoins lines that were interrupted.
 class log_lines {
  public:
   /// The line keeps its address from call to call.
@@ -30,7 +30,7 @@ class log_lines {
   void flush(bool ends_them);
 
  private:
-  /// Returns false if it needs more text to tell whether a lead follows.
+  /// Consumes a journal entry's prefix, if there is one. Returns false if it needs more text to decide.
   [[nodiscard]] bool take_lead(std::string_view& rest);
   void end(log_line& line);
 

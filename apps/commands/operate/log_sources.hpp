@@ -23,13 +23,13 @@ class failed_servers {
  public:
   explicit failed_servers(const api_client& registry) : registry_{registry} {}
 
-  /// Those of the application's last update, if that has failed. `deployed` has its present servers.
+  /// Returns the removed servers of the application's last update, if it failed. `deployed` has the present servers.
   [[nodiscard]] std::vector<log_source> of_application(const std::string& name, const json::array& deployed);
-  /// The one with this id, if a recorded update has had it.
+  /// Returns the server with this id, if a failed update in the rollout history has tried to start it.
   [[nodiscard]] std::vector<log_source> with_id(const std::string& id);
 
  private:
-  /// A record does not name nodes, so this asks them. Empty if none has the output.
+  /// Asks the nodes which of them has the server's output, because a rollout record does not say. Empty if none has.
   [[nodiscard]] std::string find_node(const std::string& id, const json::array& deployed) const;
 
   const api_client& registry_;

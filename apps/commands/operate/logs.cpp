@@ -31,7 +31,7 @@ class log_follower {
       parameters.insert(parameters.end(), {{"file", file_}, {"cursor", cursor_}});
       const auto chunk = source.read(registry, std::move(parameters));
       if (!chunk && chunk.error().code != errc::conflict) return fail(chunk.error());
-      // A follower meets copies whose files do not exist yet, and copies that have just been removed.
+      // With --follow, brief failures are normal: a copy may have no files yet, or may just have been removed.
       failures_ = chunk ? 0 : failures_ + 1;
       if (failures_ == (line_.follows ? quiet_failures_max : 1)) {
         print_error(line_.program, error{chunk.error().code, printable(server_ + ": " + chunk.error().message)});
@@ -67,7 +67,8 @@ class log_follower {
   std::uint64_t failures_{0};  ///< in a row
 };
 
-/// The standard streams that go to a file, and only one if they share it. The files `may_appear` at the first start.
+/// Returns the standard streams that go to a file, or only one if both share a file. With `may_appear`, it returns both
+/// while neither file exists, because the server may not have started yet.
 std::vector<std::string> streams_of(const api_client& registry, const log_source& source, bool may_appear) {
   const auto output = source.identify(registry, "stdout");
   const auto errors = source.identify(registry, "stderr");
@@ -118,7 +119,7 @@ result<int> print_logs(const command_line& line, const api_client& registry,
     for (const auto& source : sources) follow_server(line, registry, source, printer, followers);
     if (sources.size() > 1) printer.name_servers();
     for (auto& follower : followers) {
-      // It keeps its position, because the next update that starts first brings its server's id back.
+      // Keep the follower and its position, because the next start-first update reuses the id of the removed server.
       if (source_of(follower) == sources.end()) continue;
       if (const auto outcome = follower.catch_up(registry, *source_of(follower)); !outcome) {
         return fail(outcome.error());

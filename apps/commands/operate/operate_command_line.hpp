@@ -22,7 +22,7 @@ struct operate_command_line {
   std::string program{};  ///< for messages
   std::string name{};     ///< of a node, a replica, a service, an instance or a folder
   pairs selection{};      ///< the parameters of the route that lists the items
-  pairs parameters{};     ///< those of the verb's route
+  pairs parameters{};     ///< the parameters of the verb's route
   pairs properties{};
   bool writes_json{};
   bool writes_names{};  ///< --quiet
@@ -34,7 +34,7 @@ struct operate_command_line {
 /// Whether the words are `token create`, `list` or `remove`, and not `token NAME`.
 [[nodiscard]] bool is_token_verb(std::span<const std::string> arguments);
 
-/// `arguments` are such a command. Fails with `invalid_argument` and one sentence.
+/// `arguments` begin with the noun, such as `servers`. Fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments);
 
 /// Declares the command that has the name of `noun`, with its verbs. Reading one of them fills `line`.

@@ -1,4 +1,5 @@
-// `muster servers restart`. The master drives it as a rollout. If none can, the command drives the same core.
+// `muster servers restart`. The master drives the restart as a rollout. If no master can, this command runs the rollout
+// state machine itself.
 
 #include <algorithm>
 #include <future>
@@ -105,8 +106,8 @@ bool takes_allow_down(const api_client& registry) {
   });
 }
 
-/// Nothing is stored without a master, and one route checks, withdraws, restarts and proves a server. So the effects
-/// around `action::restart` succeed at once.
+/// Drives the restart without a master. Nothing is stored, and one request checks, withdraws, restarts and verifies a
+/// server. So the effects before and after `action::restart` succeed at once.
 result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
                                 restart_view& grid, restart_report& report) {
   auto parameters = line.parameters;

@@ -8,8 +8,8 @@
 
 namespace muster::apps::operate {
 
-/// Shows a restart that the command plans or drives what a replica has last said of the servers. It has no
-/// pids, so the core repeats an open step in full, with the proof that only the route can give.
+/// The `grid_view` for a restart that the command plans or drives, built from a replica's latest answers. It has no
+/// process ids, so the core repeats an unfinished step in full, including the health check that only the route runs.
 class restart_view final : public rollout::grid_view {
  public:
   /// `servers` is an answer of `/api/v1/servers`.

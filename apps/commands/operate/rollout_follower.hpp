@@ -12,8 +12,8 @@ namespace muster::apps::operate {
 
 /// Whether this is a list of replicas that all run `release` or a later one.
 [[nodiscard]] bool all_run(const result<json::value>& replicas, catalog::release release);
-/// An id for the parameter `rollout`. `replicas` is the master's list of them. The id is empty without a master, or if
-/// a replica is too old to let another master go on with a rollout.
+/// Makes an id for the parameter `rollout`. `replicas` is the master's list of replicas. Returns an empty string if
+/// there is no master, or if a replica is too old to continue another master's rollout.
 [[nodiscard]] std::string new_rollout_id(const result<json::value>& replicas);
 
 /// What a running update deploys.
@@ -40,7 +40,7 @@ class rollout_follower {
     bool is_restart{false};
   };
 
-  /// `properties` lead to the grid.
+  /// `properties` say how to connect to the grid.
   rollout_follower(pairs properties, subject rollout)
       : properties_{std::move(properties)}, subject_{std::move(rollout)} {}
 
@@ -54,8 +54,8 @@ class rollout_follower {
                                            const std::function<std::string()>& find_same);
 
   [[nodiscard]] const std::string& id() const noexcept { return subject_.id; }
-  /// After a failed request, or a join: the rollout as `/api/v1/rollouts` has last shown it, or null. The connection of
-  /// that request may be of no further use.
+  /// The rollout's last record from `/api/v1/rollouts`, if the follower had to poll it, and otherwise null. If it is
+  /// not null, the connection of the original request may be broken.
   [[nodiscard]] const json::value& record() const noexcept { return record_; }
 
  private:

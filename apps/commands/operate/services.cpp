@@ -23,7 +23,7 @@ result<json::array> watched_items(const command_line& line, const api_client& re
   return fail(answer.error());
 }
 
-/// What each item is called, and how it is doing.
+/// Maps each service's name, or each instance's id, to a description of its health.
 std::map<std::string, std::string> states_of(const json::array& items) {
   std::map<std::string, std::string> out;
   for (const auto& item : items) {

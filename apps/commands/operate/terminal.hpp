@@ -8,7 +8,7 @@
 
 #include "muster/base/control_characters.hpp"
 
-/// Output for people. Text from the grid goes through `printable`, so that it cannot steer the terminal.
+/// Output for people. Text from the grid goes through `printable`, so that it cannot inject escape sequences.
 namespace muster::apps::operate {
 
 enum class colour : std::uint8_t { plain = 0, bold = 1, red = 31, green = 32, yellow = 33 };

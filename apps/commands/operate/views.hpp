@@ -10,7 +10,7 @@ namespace muster::apps::operate {
 
 /// `noun` is the last word of the route, such as "servers".
 [[nodiscard]] std::string list_view(std::string_view noun, const json::array& items);
-/// Fits on one screen: it shortens long lists, and prefers what is wrong.
+/// Formats the status for one screen. Long lists are cut short, and nodes that are not up come first.
 [[nodiscard]] std::string status_view(const json::value& status);
 /// Every member of an object.
 [[nodiscard]] std::string detail_view(const json::value& item, const std::string& indent = {});

@@ -63,7 +63,7 @@ class cluster_query {
   }
 
  private:
-  /// It makes no ask, because the guest's end would wait for that.
+  /// Uses a tell instead of an ask, because the guest's shutdown would wait for an unanswered ask.
   [[nodiscard]] result<any_listing> listing_of(const any_key& key) const {
     const auto answer = std::make_shared<std::promise<any_listing>>();
     auto future = answer->get_future();
@@ -92,7 +92,7 @@ class cluster_query {
 
   actor_system system_;
   const service_host guest_;
-  const std::optional<duration> timeout_;  // without one, the query fails as soon as all seeds have
+  const std::optional<duration> timeout_;  // if unset, the query fails as soon as all seeds have failed
   const bool writes_json_;
 };
 

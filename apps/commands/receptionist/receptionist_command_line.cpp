@@ -170,7 +170,8 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
   // By default, log only warnings and errors. On a terminal, routine log lines would clutter the program's output.
   merged.try_emplace(std::string{log_level_property}, line.is_query() ? "error" : "warning");
   if (line.is_query()) return merged;
-  // The copies of a service have one command line, and so do processes with one certificate.
+  // The node generates its own name if several processes may share this command line: the copies of a service, or
+  // processes with one certificate.
   const bool generates_name =
       value_of(merged, "cluster.seeds").starts_with("service:") || !value_of(merged, "IceSSL.CertFile").empty();
   if (value_of(merged, "cluster.node-name").empty() && !generates_name) {

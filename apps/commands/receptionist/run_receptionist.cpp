@@ -56,9 +56,8 @@ result<config::property_map> load_receptionist_properties(const config::receptio
 
 bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
 
-/// Holds the first command that asks about the cluster back until the node has the registrations. A script sends it
-/// before the node has joined. A guest learns each key apart, so all its questions wait. Only the thread that reads the
-/// input calls `pass`.
+/// Delays the first query until the node has the cluster's registrations, because a script sends it before the node has
+/// joined. A guest fetches each key separately, so all its queries wait. Only the input thread calls `pass`.
 class first_question {
  public:
   explicit first_question(receptionist::handle services) : services_{std::move(services)} {}

@@ -144,7 +144,7 @@ void print_check_warning(const operate::api_client& grid, const std::string& nam
   }
 }
 
-/// A copy on a failing disk still passes, but with its previous program.
+/// Warns of copies that could not be installed, as on a failing disk. They still pass, but run the previous program.
 void print_held_copies(const operate::api_client& grid, const program_application& wanted) {
   const auto problems = grid.call("GET", {"problems"}).value_or(boost::json::array{});
   for (const auto& problem : problems.as_array()) {
@@ -154,7 +154,7 @@ void print_held_copies(const operate::api_client& grid, const program_applicatio
   }
 }
 
-/// Takes the copies whose nodes are down or drained out of the troubles, and returns their numbers.
+/// Removes the copies on nodes that are down or drained from `tally.troubles`, and returns their numbers.
 std::vector<int> excuse_copies(const starting_point& start, copies_tally& tally) {
   std::vector<int> out;
   for (const auto& [number, name] : start.wanted.copies) {
@@ -244,7 +244,7 @@ operate::pairs policy_of(const config::deploy_program& command, const grid_surve
   return policy;
 }
 
-/// Returns whether the descriptor was the deployed one. After a change of the master, `start` has a new connection.
+/// Deploys the descriptor, and returns true if it was already deployed. Reconnects `start.grid` after a failover.
 result<bool> send_descriptor(const config::deploy_program& command, const program_template& program,
                              starting_point& start) {
   const auto& grid = *start.grid;

@@ -10,7 +10,7 @@
 namespace muster::apps {
 namespace {
 
-/// Undoes the escapes that keep a descriptor's variables out of a text.
+/// The inverse of `as_literal`: turns `$${` back into `${`.
 std::string from_literal(std::string_view text) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {

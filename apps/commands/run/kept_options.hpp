@@ -4,11 +4,11 @@
 
 namespace muster::apps {
 
-/// For `--keep`: the line, with the deployed value of each option that it does not name. Fails with `invalid_argument`
-/// if that would change more than the line names.
+/// Implements `--keep`: fills in each omitted option with its deployed value. Fails with `invalid_argument` if the
+/// result would change a setting that the user has not named.
 [[nodiscard]] result<config::deploy_program> with_kept_options(config::deploy_program line, const grid_survey& found);
 
-/// The strategy of this deployment. With `--keep`, what the line does not name comes from the stored one.
+/// The update strategy of this deployment. With `--keep`, omitted options come from the stored strategy.
 [[nodiscard]] catalog::update_strategy strategy_for(const config::deploy_program& line, const grid_survey& found);
 
 /// Whether `--keep` runs a program in a working directory that probably belongs to an earlier release. `typed` is what

@@ -21,8 +21,8 @@ struct known_node {
 /// The node of each copy, by its number. The numbers begin at 1, and may have gaps.
 using placed_copies = std::map<int, std::string>;
 
-/// A copy that is `placed` already stays, unless `--on` leaves out its node or there are too many. Then those go first
-/// whose numbers are not `serving`. Each other copy goes to the node that has the fewest.
+/// Assigns each copy to a node. A copy in `placed` stays there, unless `--on` excludes its node or there are too many
+/// copies. Scaling down first removes the copies that are not `serving`. A new copy goes to the node with the fewest.
 [[nodiscard]] result<placed_copies> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
                                                  const std::vector<known_node>& nodes, const placed_copies& placed,
                                                  const std::set<int>& serving);

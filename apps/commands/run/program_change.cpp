@@ -8,7 +8,7 @@ namespace {
 
 namespace json = boost::json;
 
-/// It is flat, so that each entry makes one line.
+/// Returns the settings as a flat object, so that each difference is printed as one line.
 json::object settings_of(const program_application& application) {
   const auto& program = application.program;
   json::object out;

@@ -16,15 +16,16 @@ struct program_application {
   std::string name{};
   program_template program{};
   placed_copies copies{};
-  std::vector<std::string> allowed_nodes{};  ///< of `--on`; they are stored for a later change of `--copies` alone
-  /// After `--copies 0`: where the copies were, and may have their files. Also after an update that has removed copies
-  /// for want of `--copies`, which tells a rollback to bring them back.
+  /// The nodes of `--on`. They are stored, so that a later command with only `--copies` still respects them.
+  std::vector<std::string> allowed_nodes{};
+  /// The nodes that had the copies before `--copies 0`, and may still have their files. It is also set if an update has
+  /// removed copies because `--copies` was omitted, so that a rollback can restore them.
   std::vector<std::string> former_nodes{};
   /// With `--start-first` the old and the new copies run side by side, so their ids change between `web-1` and
   /// `web-1b`.
   bool has_second_ids{false};
 
-  /// What follows the name in the id of a copy's server.
+  /// The suffix of a copy's server id, such as `1` or `1b`.
   [[nodiscard]] std::string label_of(int number) const;
   [[nodiscard]] std::string server_of(int number) const { return name + '-' + label_of(number); }
 };

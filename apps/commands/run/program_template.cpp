@@ -23,7 +23,7 @@ bool fits_into_xml(std::string_view text) {
   return utf8_prefix_length(text) == text.size() && !has_noncharacter && std::ranges::none_of(text, is_forbidden);
 }
 
-/// Escapes a text so that the descriptor's variables leave it as it is.
+/// Escapes `${`, so that the descriptor does not expand it as a variable.
 std::string as_literal(std::string_view text) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -34,7 +34,7 @@ std::string as_literal(std::string_view text) {
   return out;
 }
 
-/// The current folder as the shell shows it. It may lead through a link such as `current`, which moves later.
+/// The current directory as the shell shows it. This keeps a symlink such as `current`, which may be repointed later.
 std::filesystem::path folder_as_typed(std::error_code& failure) {
   const char* shown = std::getenv("PWD");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
   std::error_code ignored;
@@ -46,7 +46,7 @@ result<std::string> absolute_path(const std::string& path) {
   std::error_code failure;
   const auto whole = path.starts_with('/') ? std::filesystem::path{path} : folder_as_typed(failure) / path;
   if (failure) return fail(errc::invalid_argument, "cannot resolve '{}': {}", path, failure.message());
-  // Behind a link, `..` does not lead back.
+  // After a symlink, removing `..` from the text can change which file the path names.
   const auto shortened = whole.lexically_normal();
   const bool is_same = std::ranges::count(whole, "..") == 0 || std::filesystem::equivalent(whole, shortened, failure);
   auto out = (is_same ? shortened : whole).string();

@@ -19,7 +19,7 @@ struct program_template {
   std::vector<std::string> environment{};
   std::vector<std::pair<std::string, std::string>> properties{};
 
-  /// Then each node takes only one copy.
+  /// With a fixed port, each node can run only one copy.
   [[nodiscard]] bool has_fixed_port() const;
   [[nodiscard]] bool has_environment_file() const;
   [[nodiscard]] bool has_named_ports() const;
@@ -31,7 +31,8 @@ struct program_template {
 /// descriptor cannot say. `wanted` has a program.
 [[nodiscard]] result<program_template> template_of(config::deploy_program wanted);
 
-/// For a command without a program. Fails with `invalid_argument` if an option describes one, unless it has `--keep`.
+/// Checks a command line without a program. Fails with `invalid_argument` if it has an option that configures the
+/// program, unless it also has `--keep`.
 [[nodiscard]] result<void> check_only_scales(const config::deploy_program& wanted);
 
 }  // namespace muster::apps

@@ -18,8 +18,8 @@ struct deploy_program {
   std::string name{};
   std::vector<std::string> command{};  ///< the program and its arguments; empty to keep the deployed ones
   int copies{1};
-  bool has_copies{false};  ///< the line names their number
-  bool keeps{false};       ///< what the line does not name stays as it is deployed
+  bool has_copies{false};  ///< --copies was given
+  bool keeps{false};       ///< --keep: omitted options keep their deployed values
   int port{0};             ///< 0: each node chooses
   std::string check{};     ///< a path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
@@ -41,7 +41,7 @@ struct deploy_program {
   bool is_dry_run{false};
   bool prints{false};
   bool writes_json{false};
-  std::vector<std::pair<std::string, std::string>> properties{};  ///< they lead to the grid
+  std::vector<std::pair<std::string, std::string>> properties{};  ///< how to connect to the grid
 };
 
 using run_command = std::variant<show_text, deploy_program>;

@@ -75,7 +75,7 @@ std::vector<known_node> with_age_obstacles(std::vector<known_node> nodes, const 
   return nodes;
 }
 
-/// Checks the copies that stay where they are. A master of 0.5 refuses this too, but an older one would not.
+/// Fails if a copy stays on a node that is too old for the program. A master before 0.5 does not check this.
 result<void> check_node_ages(const program_application& wanted, const std::vector<known_node>& nodes) {
   for (const auto& node : nodes) {
     const auto obstacle = age_obstacle(node, wanted.program);

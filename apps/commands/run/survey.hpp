@@ -20,20 +20,20 @@ struct grid_survey {
   /// For the parameter `if-tag`. Empty if a replica is too old for that.
   std::string tag{};
   catalog::update_strategy strategy{};
-  bool stores_strategies{false};  ///< all replicas are new enough for that
+  bool stores_strategies{false};  ///< all replicas are new enough to store an update strategy
   std::optional<operate::rollout_target> running_update{};
 };
 
 [[nodiscard]] result<grid_survey> survey_grid(const operate::api_client& grid, const std::string& name);
 
-/// What the application should be. `program` is empty if the command changes only the number of copies.
+/// Computes the application to deploy. `program` is empty if the command changes only the number of copies.
 [[nodiscard]] result<program_application> plan_application(config::deploy_program command,
                                                            const program_template& program, const grid_survey& found);
 
 struct copies_tally {
   std::set<int> passing{};
   std::set<int> asleep{};
-  std::map<int, std::string> troubles{};  ///< of each other copy
+  std::map<int, std::string> troubles{};  ///< why each of the other copies does not pass
 };
 
 [[nodiscard]] result<copies_tally> count_copies(const operate::api_client& grid,

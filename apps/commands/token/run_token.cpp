@@ -8,8 +8,8 @@
 namespace muster::apps {
 namespace {
 
-/// Any typo of a verb ends up here, so the command says what it has done. Each line is a comment for the file of
-/// tokens, because a script may append standard error to that file.
+/// A mistyped verb is taken as a token's name, so the command says what it has done. Each line begins with `#`, because
+/// a script may append standard error to the token file.
 void explain_new_token(const config::make_token& command) {
   fmt::print(stderr, "# Made a new token named '{}', with the right '{}'. {}\n", command.name, command.right,
              command.file.empty() ? "No grid knows it yet." : "Its hash is now in the file.");
@@ -33,7 +33,7 @@ int run(const config::make_token& command) {
     print_error("muster token", appended.error());
     return 1;
   } else if (::isatty(STDERR_FILENO) == 1) {
-    // A script that names a file may take both streams for the token.
+    // Explain only on a terminal, because a script may capture both output streams as the token.
     explain_new_token(command);
   }
   print_result(command.writes_json,

@@ -23,7 +23,7 @@ export const serviceKey = (name: string): string => name.replace(/[A-Z]/g, (lett
 export const serviceState = ({ state, starting }: Service): string =>
   state === "idle" && starting > 0 ? "starting" : state;
 
-/** Gives one word for a server, which also tells of its problems. */
+/** Returns a function that sums up a server's state and problems in one word. */
 export function useServerState(): (server: Server) => string {
   const { problems } = useGrid();
   return useMemo(() => {

@@ -1,4 +1,4 @@
-// What the stream does not carry: details, logs, events and counters.
+// Polls the data that the event stream does not carry: details, logs, events and counters.
 import { useEffect, useRef, useState } from "react";
 import { call, pause, sentenceOf } from "./client";
 

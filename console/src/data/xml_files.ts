@@ -2,7 +2,7 @@ export type XmlFiles = Record<string, string>;
 
 const bytesMax = 16 << 20;
 
-/** A request carries UTF-8, so this follows the file's byte order mark or declaration, and then drops the latter. */
+/** Decodes a file by its byte order mark or XML declaration. Drops the declaration, because requests are UTF-8. */
 function decode(name: string, bytes: ArrayBuffer): string {
   const declaration = /^(<\?xml[^>]*?)encoding\s*=\s*["']([\w-]+)["']/;
   const head = new TextDecoder("latin1").decode(bytes.slice(0, 200));
@@ -19,7 +19,7 @@ function decode(name: string, bytes: ArrayBuffer): string {
   }
 }
 
-/** Of a folder, this takes the XML files, under their paths. */
+/** Reads the chosen files. From a directory, it reads only the XML files, keyed by their paths. */
 export async function readXmlFiles(chosen: File[]): Promise<XmlFiles> {
   const files = chosen.filter((file) => !file.webkitRelativePath || /\.xml$/i.test(file.name));
   if (files.length === 0) throw new Error("There is no XML file.");

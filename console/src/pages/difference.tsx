@@ -1,4 +1,4 @@
-// What the replica says of a file before it is deployed.
+// Shows a descriptor's errors and differences before it is deployed.
 import type { ReactElement, ReactNode } from "react";
 import type { Change } from "../data/types";
 import type { XmlFiles } from "../data/xml_files";

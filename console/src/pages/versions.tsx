@@ -1,4 +1,4 @@
-// The versions of an application, and the way back to one of them.
+// Lists an application's versions, and rolls back to one of them.
 import { type ReactElement } from "react";
 import { path, post } from "../data/client";
 import { useRight } from "../data/grid";

@@ -14,9 +14,9 @@ export const NoticeContext = createContext<(notice: Notice) => void>(() => undef
 interface ActionProps {
   verb: string;
   subject: string;
-  /** What will happen. With it, the action asks first. */
+  /** Describes the consequences. If it is set, the action asks for confirmation. */
   warning?: string;
-  /** Further inputs of that question; `run` gets them. */
+  /** Extra inputs in the confirmation dialog; `run` gets their values. */
   children?: ReactNode;
   run: (inputs: Record<string, string>) => Promise<unknown>;
   needs?: "register" | "admin";

@@ -1,6 +1,6 @@
 import { type ReactElement, type ReactNode, useEffect, useRef } from "react";
 
-/** The browser keeps the focus inside, closes it on Escape, and then gives the focus back. */
+/** A modal dialog. The browser keeps the focus inside, closes it on Escape, and then gives the focus back. */
 export function Dialog({
   label,
   onClose,

@@ -1,4 +1,4 @@
-// States. Each tone has a colour and a sign, so the colour is never needed.
+// Shows states. Each tone has a symbol as well as a colour, so no information depends on colour alone.
 import type { ReactElement } from "react";
 import { Icon } from "./icon";
 

@@ -14,7 +14,7 @@ export interface Column<Row> {
 }
 
 interface TableProps<Row> {
-  /** In the plural. It names the table's parameters in the URL. */
+  /** The plural noun for the rows. It also names the table's parameters in the URL. */
   noun: string;
   rows: Row[];
   columns: Column<Row>[];

@@ -22,10 +22,11 @@ class consul_backend {
   consul_backend& operator=(const consul_backend&) = delete;
   virtual ~consul_backend() = default;
 
-  // The door calls these on its strand.
-  /// As `api::gatekeeper::admit`.
+  // The front end calls these functions on its strand.
+
+  // Works like `api::gatekeeper::admit`.
   virtual void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) = 0;
-  /// Whether `current` has what the query needs. If not, it soon will. Fails if it cannot be had now.
+  /// Returns true if `current` has the data for the query, and false if it soon will. Fails if the data is unavailable.
   [[nodiscard]] virtual result<bool> can_answer(const consul::query& asked) = 0;
   /// Never null.
   [[nodiscard]] virtual std::shared_ptr<const services::picture> current() = 0;

@@ -71,7 +71,7 @@ void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, cons
                        done);
         });
   }
-  // Otherwise a caller that has hung up would go on starting a program that fails.
+  // Watch for a disconnect. Otherwise the request of a caller that has gone would keep restarting a failing program.
   if (routed.read.wakes) exchange->watch_client();
   if (!routed.read.needs_master) return read(exchange, std::move(routed.read), strand_.now());
   backend_.confirm([this, exchange, asked = routed.read](const api::response& answer) {

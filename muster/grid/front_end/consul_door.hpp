@@ -21,7 +21,7 @@ class consul_door {
   [[nodiscard]] static api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange);
 
   void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
-  /// Call it when the backend's state has changed. Returns when to call it again at the latest.
+  /// Call it when the backend's state has changed. Returns the deadline for the next call.
   [[nodiscard]] instant turn();
   /// See `query_table`.
   void stop_blocking() noexcept { queries_.stop_blocking(); }
@@ -44,8 +44,8 @@ class consul_door {
   os::strand& strand_;
   consul::query_table queries_{self_};
   std::vector<held_read> held_;             ///< the backend cannot answer these yet, or their service is starting
-  std::set<services::wake_request> woken_;  ///< since `held_` was last tried
-  std::shared_ptr<const services::picture> held_for_;  ///< the state that did not suffice
+  std::set<services::wake_request> woken_;  ///< the starts requested since `held_` was last retried
+  std::shared_ptr<const services::picture> held_for_;  ///< the state with which `held_` was last retried
   instant retry_at_{};
 };
 

@@ -4,7 +4,7 @@
 #include "muster/grid/daemon/http/http_exchange.hpp"
 #include "muster/grid/front_end/api/admission.hpp"
 
-/// What the doors of replicas and agents read from an HTTP request, and how they answer it.
+/// Functions with which the front ends of replicas and agents read an HTTP request's sender, and answer it.
 namespace muster::front_end {
 
 [[nodiscard]] api::credentials credentials_of(const os::http_request& request);

@@ -21,9 +21,9 @@ inline constexpr std::size_t first_token_bytes_max = 512;
 /// Whether this master has a database without tokens, or a restored one that does not know the token in `file`.
 [[nodiscard]] bool needs_first_token(const registry::published_state& state, const std::string& file);
 
-/// Gives a database without tokens its first one, whenever this replica is the master. A restored one gets a further
-/// token if the operator has none. The token is in `backend::first_token_file` before its hash is proposed, so no crash
-/// leaves a grid with a token that is lost.
+/// Creates the first admin token when this replica is master of a database without tokens. A restored database gets an
+/// additional token if it does not know the operator's. The token is written to `backend::first_token_file` before its
+/// hash is proposed, so a crash cannot lose it.
 ///
 /// It runs on `strand`, which must stop before this object is destroyed.
 class first_token {

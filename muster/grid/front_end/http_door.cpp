@@ -128,7 +128,7 @@ void http_door::admit_root(const std::shared_ptr<os::http_exchange>& exchange, a
     return responder_of(exchange)(
         api::to_response({errc::permission_denied, "the other servers refuse this one's certificate as revoked"}));
   }
-  sender.authorization.clear();  // it must not leave this machine
+  sender.authorization.clear();  // the root token must not leave this machine
   sender.is_root = true;
   sender.replica = replica_.settings.replica_name;
   serve(exchange, sender, {"root@" + sender.replica, needed}, /*body=*/{});
@@ -195,7 +195,8 @@ std::optional<api::principal> http_door::owner_of(const std::string& token_hash)
 
 void http_door::verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done) {
   if (!verifier_) return done(fail(errc::unavailable, "this replica checks no logins before it serves"));
-  // Many grids have the null verifier, and an HTTP port that was opened only for metrics.
+  // A verifier that accepts everybody counts only for local callers. Many grids have the null verifier, and an HTTP
+  // port that was opened only for metrics.
   if (!verifier_->check || (verifier_->accepts_all && !is_local)) return done(false);
   verifier_->check(*login.user, login.secret, [&log = log_, done](const result<bool>& verdict) {
     if (verdict) return done(*verdict);

@@ -27,24 +27,24 @@ struct password_verifier {
   bool accepts_all{false};
 };
 
-/// Leads HTTP requests past the `api::gatekeeper` to the routes, or to the master. It has a thread of its own, so that
-/// HTTP cannot keep the command line waiting. Any thread may call it.
+/// A replica's HTTP front end. It admits requests with the `api::gatekeeper`, and passes them to the routes or to the
+/// master. It has its own thread, so that HTTP load cannot delay commands that use Ice. Any thread may call it.
 class http_door {
  public:
   http_door(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log);
 
-  /// Until this call, only tokens get in.
+  /// Until this is called, only tokens are accepted.
   void set_verifier(password_verifier verifier);
   void take(const std::shared_ptr<os::http_exchange>& exchange);
   /// Takes a request that has passed `api::screen` at an agent: the one in this process, or another.
   void take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void take_from_tunnel(registry::agent_call call);
-  /// Whether the request shows this replica's `root_token`. It is then taken even before the replica serves.
+  /// Whether the request has this replica's `root_token`. Such a request is accepted even before the replica serves.
   [[nodiscard]] bool is_from_root(const os::http_request& request, const api::credentials& sender) const;
   [[nodiscard]] const std::string& first_token_file() const noexcept { return replica_.first_token_file; }
   /// Takes a request that another replica has passed on.
   void take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done);
-  /// Makes the waiting queries look at the services.
+  /// Retries the waiting queries against the current services.
   void wake();
   /// Refuses the queued requests, and all later ones.
   void stop();

@@ -84,8 +84,9 @@ void replica_backend::forward(const api::credentials& sender, const api::request
     return done(consul::refusal_of(understood.error()));
   }
   if (!services::is_renewal(current->view.state, wanted)) return to_master_(sender, asked, done);
-  // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. But a master that lives
-  // would let the check expire. An exchange takes only its first response.
+  // A renewal succeeds even if the master is down, because the next master grants a full TTL. It fails if this replica
+  // is partitioned from a live master, which would let the check expire. Answering twice is harmless: an exchange sends
+  // only its first response.
   const auto answer_alone = [&service = replica_.service, done] {
     done(service.current()->is_cut_off
              ? api::to_response({errc::unavailable, "this replica does not reach the master; renew at another one"})
@@ -94,7 +95,8 @@ void replica_backend::forward(const api::credentials& sender, const api::request
   const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
   to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
     strand_.cancel(patience);
-    // A master that cannot acknowledge changes still confirms renewals, unless the status is such a change.
+    // A master that cannot acknowledge changes still confirms renewals, unless they change the status. So its error is
+    // final.
     const auto state = replica_.service.current();
     const bool is_masters_word = state->phase == replication::phase::active && !state->is_writable();
     answer.status < 500 || is_masters_word ? done(answer) : answer_alone();

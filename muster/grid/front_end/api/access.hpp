@@ -13,7 +13,7 @@
 /// Rights, tokens, and the headers that decide who gets in (docs/reference/access.md).
 namespace muster::api {
 
-/// Each includes those before it.
+/// Each right includes the ones before it.
 enum class right : std::uint8_t { none, read, register_services, admin };
 inline constexpr auto right_names = std::to_array<std::string_view>({"none", "read", "register", "admin"});
 
@@ -56,11 +56,11 @@ struct browser_headers {
 struct host_rules {
   std::vector<std::string> names{};
   std::string domain{};         ///< of the DNS server, which always answers `consul` too
-  std::string_view property{};  ///< a literal: the one that adds to `names`
+  std::string_view property{};  ///< a string literal: the property that sets `names`
 };
 
-/// Fails with `permission_denied` for a foreign name in the header `Host`: its owner could point it at this server.
-/// No stranger on the internet owns an address, a name without a dot, or one in the domain of Muster's DNS server.
+/// Protects against DNS rebinding: fails with `permission_denied` if the header `Host` has a name that an attacker
+/// could own. IP addresses, names without a dot, and names in Muster's DNS domain are safe.
 [[nodiscard]] result<void> check_host(std::string_view header, const host_rules& rules);
 
 }  // namespace muster::api

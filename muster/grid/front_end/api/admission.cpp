@@ -26,7 +26,7 @@ result<credentials> screen(const admission_rules& rules, credentials sender, con
 
 verdict judge(const admission_rules& rules, const credentials& sender, right needed, const token_finder& find_token) {
   auto given = sender.authorization.empty() ? std::nullopt : parse_authorization(sender.authorization);
-  // A page that has rebound a name has no token, but the browser may remember a login.
+  // Accept only a bearer token for a foreign host. After DNS rebinding, the browser may send a remembered login.
   if (sender.foreign_host && (!given || given->user)) return refusal(*sender.foreign_host);
   const bool is_agent = rules.door == door_kind::agent;
   // Another process may have filled in `granted`, and no process can make a sender an administrator that way.

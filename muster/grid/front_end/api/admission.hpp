@@ -9,8 +9,8 @@
 #include "muster/grid/front_end/api/access.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 
-/// The one policy by which replicas and agents admit an HTTP request (docs/reference/access.md). A door calls `screen`
-/// when the header has arrived, and `judge` once it knows which right the request needs. Any thread may call both.
+/// The admission policy for HTTP requests at replicas and agents (docs/reference/access.md). A front end calls `screen`
+/// when the header has arrived, and `judge` once it knows which right the request needs. Both are thread-safe.
 namespace muster::api {
 
 enum class door_kind : std::uint8_t {
@@ -23,9 +23,10 @@ enum class door_kind : std::uint8_t {
 
 struct admission_rules {
   door_kind door{door_kind::replica};
-  right anonymous{right::none};  ///< of every sender without credentials
+  right anonymous{right::none};  ///< the right of any sender without credentials
   host_rules hosts{};
-  right local{right::register_services};           ///< at an agent, of senders on its machine without credentials
+  /// At an agent, the right of a local sender without credentials.
+  right local{right::register_services};
   std::vector<config::host_and_port> listeners{};  ///< an agent's, for HTTP and HTTPS
 };
 

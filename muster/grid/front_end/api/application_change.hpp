@@ -6,7 +6,7 @@
 #include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/catalog/state.hpp"
 
-/// What `muster app` and the routes say about a change. `before` is null for an addition, and `after` for a removal.
+/// Describes a change for `muster app` and the routes. `before` is null for an addition, and `after` for a removal.
 namespace muster::api {
 
 /// A mistyped target leaves its servers out of the file. So this fails with `invalid_argument` if there is an unknown

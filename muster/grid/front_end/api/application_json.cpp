@@ -180,7 +180,7 @@ json::object node_json(const IceGrid::NodeDescriptor& node) {
           {"property_sets", map_json(node.propertySets, property_set_json)}};
 }
 
-/// The items of `list` that `other` lacks. An item of `other` makes up for only one.
+/// Returns the multiset difference: each item of `other` cancels one equal item of `list`.
 json::array items_beyond(const json::array& list, const json::array& other) {
   std::unordered_map<json::value, std::size_t> left;
   for (const auto& item : other) ++left[item];

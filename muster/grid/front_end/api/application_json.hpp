@@ -18,8 +18,9 @@ namespace muster::api {
 
 [[nodiscard]] boost::json::array texts_json(const std::vector<std::string>& texts);
 
-/// Returns an object `{path, before, after}` for each value that differs. Null stands for a missing value. Of a list
-/// it has only the items that have gone or come, because the others may be secrets; so none if only the order differs.
+/// Returns an object `{path, before, after}` for each value that differs. Null stands for a missing value. For a list,
+/// only the removed and added items appear, because the others may be secrets. Both are empty if only the order
+/// differs.
 [[nodiscard]] boost::json::array changes_between(const boost::json::object& before, const boost::json::object& after);
 
 }  // namespace muster::api

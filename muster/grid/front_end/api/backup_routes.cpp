@@ -12,8 +12,8 @@ namespace muster::api {
 namespace {
 
 constexpr std::size_t backup_part_bytes = std::size_t{256} << 10U;
-/// Each keeps a former state in memory, also after its command was killed. A further one ends the one that has waited
-/// longest.
+/// Each open backup holds a snapshot in memory, even if its command was killed. At this limit, a new backup evicts the
+/// least recently used one.
 constexpr std::size_t open_backups_max = 4;
 
 void keep_backup(const call& asked, const registry::backup& taken) {

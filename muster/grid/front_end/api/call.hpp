@@ -38,7 +38,7 @@ struct call {
   [[nodiscard]] result<bool> flag(std::string_view key) const { return flag_of(target, key); }
   void answer(const json::value& content) const;
   void refuse(const error& cause) const;
-  /// After an action: answers as `describe` does for the new state, unless the action has failed.
+  /// Returns the callback for an action. It answers with the action's error, or else runs `describe` on the new state.
   [[nodiscard]] registry::admin_answer<void> then(void (*describe)(const call&)) const;
 };
 
@@ -49,7 +49,7 @@ struct call {
 [[nodiscard]] json::array problems_of(const call& asked, std::string_view subject_type = {});
 [[nodiscard]] json::array nodes_of(const call& asked);
 [[nodiscard]] json::array applications_of(const call& asked);
-/// The unfinished ones, running or not.
+/// Returns the unfinished rollouts, whether they are running or interrupted.
 [[nodiscard]] json::array rollouts_of(const call& asked);
 [[nodiscard]] json::array restarts_of(const call& asked);
 [[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
@@ -82,11 +82,11 @@ void sync_application(const call& asked);
 void remove_application(const call& asked);
 /// Reads the parameters of a sync.
 [[nodiscard]] result<registry::update_policy> policy_of(const call& asked);
-/// Likewise for a change that always rolls.
+/// Reads the parameters of a change that is always a rollout.
 [[nodiscard]] result<registry::update_policy> rolling_policy_of(const call& asked);
 /// The application that the route names. Never null.
 [[nodiscard]] result<const catalog::application*> application_of(const call& asked);
-/// What becomes of the servers. `before` is null for a new application.
+/// Lists the servers that the change adds, removes, changes or restarts. `before` is null for a new application.
 [[nodiscard]] json::object summarise_change(const catalog::application* before,
                                             const IceGrid::ApplicationDescriptor& after,
                                             const descriptor::contents& expanded);

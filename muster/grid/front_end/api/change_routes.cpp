@@ -68,7 +68,7 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
     admin.sync_application(caller, *one.descriptor, policy, done);
   };
   const auto change_services = [&](const catalog::change_services& one) {
-    // The master finds out about health by itself.
+    // Skip health reports, because the master determines the current health itself.
     if (std::holds_alternative<catalog::report_check>(one.edit) ||
         std::holds_alternative<catalog::judge_adapter>(one.edit)) {
       return done({});

@@ -16,7 +16,7 @@ constexpr unsigned status_too_many_requests = 429;
 
 void gatekeeper::admit(const credentials& sender, right needed, admission_done done) {
   auto [outcome, unknown] = judge(rules_, sender, needed, ports_.find_token);
-  // A token cannot be guessed, so the failures of others behind the same address do not keep its owner out.
+  // Never throttle a valid token. It cannot be guessed, and other clients at the same address must not lock it out.
   if (!unknown) return done(outcome);
   if (unknown->user) {
     auto& attempts = source_at(sender.address).attempts;
@@ -24,7 +24,8 @@ void gatekeeper::admit(const credentials& sender, right needed, admission_done d
     if (attempts.size() == 1) verify_next(sender.address);
     return;
   }
-  const auto key = sender.address + " with tokens";  // nor does a script with a revoked token keep logins out
+  // Count tokens separately, so that a script with a revoked token does not block logins.
+  const auto key = sender.address + " with tokens";
   const auto delay = delay_of(source_at(key));
   done(tl::unexpected{delay ? *delay : count_failure(key)});
 }
@@ -48,7 +49,8 @@ void gatekeeper::verify_next(const std::string& address) {
     if (!accepted.value_or(false)) {
       outcome = tl::unexpected{accepted ? count_failure(address) : to_response(accepted.error())};
     }
-    // One verdict serves all equal logins. A verifier that hangs fails all, or each would wait for its own timeout.
+    // One verdict answers all identical logins. If the verifier fails, all waiting logins fail, because each would
+    // otherwise wait for its own timeout.
     std::erase_if(from.attempts, [&](const attempt& waiting) {
       const bool is_answered = !accepted || (waiting.login == checked.login && waiting.is_local == checked.is_local);
       if (is_answered) waiting.done(outcome);

@@ -12,7 +12,7 @@
 
 namespace muster::api {
 
-/// Adds to `judge` what needs time or memory at a replica: it has logins verified, and slows down an address whose
+/// Admits HTTP requests at a replica. In addition to `judge`, it has passwords verified, and throttles an address whose
 /// logins fail. Owned by one strand.
 class gatekeeper {
  public:
@@ -43,7 +43,7 @@ class gatekeeper {
     admission_done done;
   };
   struct source {
-    /// Only the first is with the verifier. Otherwise many guesses could pass before the first has failed.
+    /// Logins are verified one at a time. Otherwise many guesses could be checked before the throttling begins.
     std::list<attempt> attempts;
     unsigned failures{0};
     instant last_failure{};

@@ -10,7 +10,7 @@
 namespace muster::api {
 namespace {
 
-/// The part of a `call` that an agent has too.
+/// The request's name and parameters. An agent has these too, but no `call`.
 struct parameters {
   const std::string& name;
   const parsed_target& target;
@@ -73,7 +73,7 @@ result<instance_request> to_register(const parameters& asked) {
   if (!record) return fail(record.error());
   instance_request out{
       record->instance.id, {catalog::register_instance{*record, /*replaces_checks=*/true}}, "registered"};
-  // The call is a sign of life, so a script renews by repeating it.
+  // Registering also passes the TTL check, so a script renews the TTL by repeating the call.
   if (asked.target.parameters.contains("ttl")) {
     out.edits.emplace_back(catalog::report_check{record->checks.front().definition.id});
   }
@@ -88,7 +88,7 @@ result<instance_request> to_maintain(const parameters& asked) {
   return instance_request{asked.name, {edit}, *ends ? "in service" : "in maintenance"};
 }
 
-/// Fails for an id that the database lacks, if something else has it.
+/// Fails if the id belongs to a deployed server or to another node's instance, which this route cannot edit.
 result<void> check_is_in_database(const call& asked) {
   const auto& stored = asked.state->view.state;
   if (stored.services().find_instance(asked.name) != nullptr) return {};

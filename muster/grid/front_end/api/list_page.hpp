@@ -11,7 +11,7 @@
 
 namespace muster::api {
 
-/// Keeps the first `limit` items whose ids sort behind `after`, and describes only those.
+/// Paginates a list: keeps the first `limit` items whose ids sort after `after`, and builds the JSON only for those.
 class list_page {
  public:
   explicit list_page(const call& asked)

@@ -114,7 +114,7 @@ json::object live_feed::take_differences(json::array replicas) {
     edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
   }
   const bool has_new_applications = !before->view.state.applications().is_same_as(stored.applications());
-  // The master announces with its endpoints which rollouts run.
+  // The master's entry in `replicas` says which rollouts are running.
   if (has_new_applications || before->replicas != shown_->replicas || before->master_name != shown_->master_name) {
     edit("applications").replace_all(applications_of(view), {"name"});
   }

@@ -23,7 +23,7 @@ class live_feed {
 
   void subscribe(subscriber send) { newcomers_.push_back(std::move(send)); }
 
-  /// Call it after each turn of the strand. Returns when to call it at the latest.
+  /// Call it after each turn of the strand. Returns the deadline for the next call.
   [[nodiscard]] instant turn();
 
  private:

@@ -7,8 +7,8 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/front_end/api/access.hpp"
 
-/// The requests of operators, as paths below `/api/v1/` with answers in JSON. A *door* carries them to a replica, and
-/// knows who the caller is.
+/// The requests of operators, as paths below `/api/v1/` with answers in JSON. A front end authenticates the caller, and
+/// passes the request to a replica.
 namespace muster::api {
 
 struct request {
@@ -43,7 +43,7 @@ struct credentials {
   /// Why the header `Host` is refused, if it is. The sender then needs a bearer token, and has no right but that
   /// token's.
   std::optional<error> foreign_host{};
-  bool is_root{false};  ///< `replica` has seen its own `front_end::root_token`
+  bool is_root{false};  ///< the sender has presented the `front_end::root_token` of `replica`
 };
 
 /// Carries a change from a slave to the master. It must not block.

@@ -1,4 +1,4 @@
-// The routes that list and steer rollouts, and begin a rolling restart.
+// The routes that list, resume and undo rollouts, and begin a rolling restart.
 
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/call.hpp"
@@ -6,7 +6,7 @@
 namespace muster::api {
 namespace {
 
-/// Whether the master will resume it only when it knows that it has not been replaced.
+/// Whether the rollout is paused until the master learns from a slave that it has not been replaced.
 bool awaits_slaves(const registry::published_state& state, const catalog::rollout_record& record) {
   if (record.stage != catalog::rollout_stage::running || !state.may_have_been_replaced()) return false;
   const auto* master = state.replicas->find(state.master_name);
@@ -23,7 +23,7 @@ json::value reason_to_wait(const call& asked, const catalog::rollout_record* rec
   return "this master has restarted and may have been replaced, so it waits for a slave, or for `muster app resume`";
 }
 
-/// Whether a master drives it now.
+/// Whether a master is driving the rollout now.
 bool is_driven(const registry::published_state& state, const catalog::rollout_record& record) {
   if (record.has_ended()) return false;
   if (record.is_restart()) return state.is_writable() && !awaits_slaves(state, record);

@@ -45,20 +45,20 @@ struct backend {
   std::function<result<event_page>(std::string_view cursor, std::string_view since)> read_events;
   const metrics::registry_metrics& metrics;
   std::function<void()> on_backup_saved{[] {}};
-  forwarder pass_on{};  ///< to the `replica_named_by` a request
-  /// By id. They belong to `strand`.
+  forwarder pass_on{};  ///< forwards a request to the replica that `replica_named_by` returns
+  /// The open backups, by id. Use them only on `strand`.
   std::shared_ptr<std::map<std::string, open_backup>> backups{std::make_shared<std::map<std::string, open_backup>>()};
-  // Only the door for HTTP sets the rest.
+  // Only the HTTP front end sets the members below.
   std::function<new_token()> make_token{};
   std::string first_token_file{};  ///< absolute, for commands on this machine
-  std::string authority_file{};    ///< likewise
+  std::string authority_file{};    ///< the CA certificate's absolute path
 };
 
 enum class route_kind : std::uint8_t {
   local,       ///< any replica answers
-  change,      ///< only the master does
-  promotion,   ///< the master does, or else `replica_named_by` the request
-  disruption,  ///< the master does if it can, because it knows what other commands are stopping; or else any replica
+  change,      ///< only the master answers
+  promotion,   ///< the master answers, or without one the replica that the request names
+  disruption,  ///< the master answers if possible, because it knows what else is being stopped; or else any replica
   stream,      ///< the door subscribes to a `live_feed`
 };
 
@@ -74,7 +74,7 @@ struct route_needs {
   return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied, .replica = sender.replica};
 }
 
-/// A request without a route needs the defaults, and `handle` then says what is wrong with it.
+/// Returns the defaults for a request without a route. `handle` then reports the error.
 [[nodiscard]] route_needs needs_of(const request& asked, std::string_view own_replica = {});
 
 /// The replica that a promotion or a read of the event log names. Empty for other requests.
@@ -83,7 +83,8 @@ struct route_needs {
 /// The methods that the path of `target` takes, for the header `Allow`.
 [[nodiscard]] std::string allowed_methods(std::string_view target);
 
-/// Lists can be long, and events are read from files, so do not call it on a dispatch thread or the replica's strand.
+/// Runs the request's route. Do not call it on a dispatch thread or the replica's strand: it may build long lists, and
+/// read files.
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done);
 

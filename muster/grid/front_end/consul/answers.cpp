@@ -71,8 +71,8 @@ std::map<std::string_view, node_ref> hosts_of(const reading& in, std::string_vie
   return out;
 }
 
-/// Clients read health from the checks, and Traefik notices only those. So an instance gets a check of Muster's, unless
-/// its own checks and its host's tell all.
+/// Appends the instance's checks. Clients such as Traefik read health only from checks, so a synthetic check is added
+/// if neither the instance's checks nor its host's show its health.
 void add_instance_checks(const services::instance& one, json::array& out) {
   for (const auto& check : one.record->checks) out.emplace_back(check_json(one.host_name(), one.record.get(), check));
   if (!one.record->checks.empty() || (one.host && one.server.empty())) return;

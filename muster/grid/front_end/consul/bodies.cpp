@@ -12,7 +12,7 @@
 namespace muster::consul {
 namespace {
 
-/// A caller who may register must not be able to run a command.
+/// Only a file may define a script check, so that the right to register does not allow running commands.
 enum class sender : std::uint8_t { request, file };
 
 constexpr std::int64_t script_timeout_ms_default = 30'000;
@@ -75,7 +75,7 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
   check.at_agent.command = read_command(in, from);
   const bool is_script = !check.at_agent.command.empty();
   check.at_agent.has_tls_over_tcp = in.flag("TCPUseTLS") && !port.empty();
-  // An agent would present the token to its servers. The last two belong to kinds of checks that Muster refuses.
+  // Only Consul's servers would use `Token`. `Shell` and `H2PingUseTLS` belong to kinds of checks that Muster rejects.
   in.ignore({"Token", "OutputMaxSize", "Shell", "H2PingUseTLS"});
   ignore_default_tenancy(in);
   in.refuse_unread("; a check has a TTL, HTTP, TCP, GRPC or Args");

@@ -50,8 +50,8 @@ result<json::value> parse_json_file(std::string_view text) {
 
 bool is_whole(double number) { return std::abs(number) < 1e15 && std::trunc(number) == number; }
 
-/// In Consul's files a block may stand for a list of one, and a list of blocks for their union. This gives a block the
-/// form of a request, with its services, checks and ports in the lists of these names.
+/// Converts a block to the form of an HTTP request's body, with the lists `services`, `checks` and `ports`. In Consul's
+/// files, a block may stand for a list with one element, and a list of blocks for their union.
 json::value in_plain_form(const json::value& block, bool may_have_lists) {
   json::object out;
   const auto add_members = [&](const json::object& members) {

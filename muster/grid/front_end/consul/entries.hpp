@@ -53,7 +53,7 @@ struct node_ref {
 
 [[nodiscard]] json::object node_json(const reading& in, const node_ref& node, std::string_view meta_key = "Meta");
 [[nodiscard]] json::object service_json(const catalog::registration& record);
-/// With its indexes.
+/// Also adds `CreateIndex` and `ModifyIndex`.
 [[nodiscard]] json::object service_json(const services::instance& one);
 /// `owner` is null for a check of the node.
 [[nodiscard]] json::object check_json(std::string_view node, const catalog::registration* owner,

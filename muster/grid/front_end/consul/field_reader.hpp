@@ -15,14 +15,14 @@ namespace muster::consul {
 
 namespace json = boost::json;
 
-/// Whether the value says no more than a missing one.
+/// Whether the value is equivalent to a missing field: null, zero, false or empty.
 [[nodiscard]] bool is_blank(const json::value& value);
 /// Names of fields match in any case, and with or without underscores.
 [[nodiscard]] std::string field_key(std::string_view name);
 /// An error goes to `outcome`.
 [[nodiscard]] json::value parse_body(std::string_view body, result<void>& outcome);
 
-/// The fields of one object. The first error goes to `outcome`, so a caller reads all and checks once.
+/// Reads the fields of one JSON object. The first error goes to `outcome`, so a caller can read all and check once.
 class field_reader {
  public:
   field_reader(const json::value& object, std::string_view subject, result<void>& outcome) : outcome_{outcome} {

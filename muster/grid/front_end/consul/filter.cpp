@@ -11,7 +11,7 @@
 namespace muster::consul {
 namespace {
 
-/// The keys of these fields are the users' own, so a missing one is no mistake.
+/// Users choose the keys of these maps, so a missing key is not an error.
 constexpr auto map_fields =
     std::to_array<std::string_view>({"Meta", "NodeMeta", "ServiceMeta", "TaggedAddresses", "ServiceTaggedAddresses"});
 /// Consul knows these fields and what is below them, but leaves them out of an answer unless they are set.
@@ -125,7 +125,7 @@ class field_tester {
   const filter_test& test_;
 };
 
-/// The values that the names of the enclosing `any` and `all` have, from the innermost one outwards.
+/// The variables that the enclosing `any` and `all` bind, as a linked list from the innermost one outwards.
 struct filter_scope {
   std::string_view name;  ///< empty for the outermost, which has the entry
   const boost::json::value& value;

@@ -156,7 +156,7 @@ class filter_parser {
   /// Reads what follows `as`.
   result<filter_expression> read_loop(kind form, const operand& selector, std::size_t depth) {
     if (selector.path.empty()) return expected("a selector", selector.position);
-    // Loops over unrelated lists would multiply their times.
+    // A nested loop must run over a part of the outer element. Otherwise the time would grow exponentially with depth.
     if (!element_name_.empty() && selector.path.front() != element_name_) {
       return expected(fmt::format("a selector that begins with '{}'", element_name_), selector.position);
     }

@@ -15,7 +15,7 @@ class RE2;  // NOLINT(readability-identifier-naming)
 /// The tree of a `filter`, and its parser.
 namespace muster::consul {
 
-/// A value in a filter, in each type as which it can be read.
+/// A literal in a filter: its text, and its value as a number and as a boolean if it can be read that way.
 struct filter_literal {
   std::string text{};
   std::optional<long double> number{};
@@ -40,7 +40,7 @@ struct filter_expression {
   kind form{kind::all_of};
   std::vector<filter_expression> operands{};
   filter_test test{};  ///< for `for_any` and `for_all`, its path leads to the list or map
-  /// The names by which the operand of these two knows an element: one, or else its key and its value.
+  /// The loop variables of `for_any` and `for_all`: one name, or two for the key and the value.
   std::vector<std::string> names{};
 };
 

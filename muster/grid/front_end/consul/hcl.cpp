@@ -26,10 +26,10 @@ std::optional<std::uint32_t> number_in(std::string_view digits, int base) {
 /// Reads a file by recursive descent. It is used once.
 class hcl_parser {
  public:
-  /// With `knows_braces`, all from `${` to the matching `}` is taken as it stands, also quotes and backslashes.
+  /// With `knows_braces`, the text from `${` to the matching `}` is literal, including quotes and backslashes.
   hcl_parser(std::string_view text, bool knows_braces) : text_{text}, rest_{text}, knows_braces_{knows_braces} {}
 
-  /// Reads up to and with the closing brace, or at depth 0 to the end.
+  /// Reads items up to and including the closing brace, or at depth 0 to the end of the text.
   result<json::value> read_items(std::size_t depth) {
     json::object out;
     while (depth == 0 ? !is_at_end() : !take("}")) {
@@ -159,7 +159,7 @@ class hcl_parser {
     return true;
   }
 
-  /// Takes nothing unless `lead` and so many digits follow.
+  /// Reads `lead` followed by `digits` digits. Consumes nothing if the text does not match.
   std::optional<std::uint32_t> read_code(std::string_view lead, std::size_t digits, int base) {
     if (!rest_.starts_with(lead) || rest_.size() < lead.size() + digits) return std::nullopt;
     const auto code = number_in(rest_.substr(lead.size(), digits), base);

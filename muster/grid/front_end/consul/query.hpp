@@ -36,7 +36,7 @@ struct selection {
   friend auto operator<=>(const selection&, const selection&) = default;
 };
 
-/// All from which an answer is written.
+/// The inputs from which an answer is built.
 struct reading {
   const services::picture& state;
   const identity& self;
@@ -48,13 +48,13 @@ struct reading {
 struct written {
   std::string body{};
   unsigned status{200};
-  std::pair<std::string, std::string> header{};  ///< a further one, unless its name is empty
-  /// The first items of a list may be equally near. This is where each of them ends.
+  std::pair<std::string, std::string> header{};  ///< an extra header, unless its name is empty
+  /// The end offsets in `body` of the first items of a list, which are all equally near.
   std::vector<std::size_t> nearest_ends{};
 };
 
-/// Which index of the `services::view` covers an answer. With `none`, it is neither kept nor waited for. A `constant`
-/// answer never changes.
+/// Which index of the `services::view` covers an answer. With `none`, the answer is not cached and the query does not
+/// block on an index. A `constant` answer never changes.
 enum class index_scope : std::uint8_t { none, constant, service, catalog, all };
 
 /// What an agent must have from a replica to answer.

@@ -54,7 +54,7 @@ instant query_table::handle_turn(const state_pointer& state, instant now) {
 void query_table::follow(const state_pointer& state, instant now) {
   now_ = now;
   const auto previous = std::exchange(state_, state);
-  // An excluded instance changes no index, but is among the agent's own.
+  // Drop the cached answers below `agent/`. They also list excluded instances, which change no index.
   if (!previous->local.instances.is_same_as(state->local.instances)) {
     kept_.erase(kept_.lower_bound({"agent/", {}}), kept_.lower_bound({"agent0", {}}));
   }

@@ -15,8 +15,8 @@
 
 namespace muster::consul {
 
-/// Answers reads, and holds blocking queries until their index changes. The answer for an index is written once
-/// a minute at most, however many ask for it. Owned by one strand.
+/// Answers reads, and holds blocking queries until their index changes. Answers are cached for up to a minute, and
+/// shared by all callers. Owned by one strand.
 class query_table {
  public:
   struct answer {
@@ -36,7 +36,7 @@ class query_table {
 
   /// Returns whether the caller waits.
   bool handle_query(query asked, caller from, const state_pointer& state, instant now);
-  /// Call it when the services have changed. Returns when to call it at the latest.
+  /// Call it when the services have changed. Returns the deadline for the next call.
   [[nodiscard]] instant handle_turn(const state_pointer& state, instant now);
   /// From the next turn on, no caller waits.
   void stop_blocking() noexcept { blocks_ = false; }
@@ -75,7 +75,8 @@ class query_table {
   bool blocks_{true};
   std::uint64_t last_number_{0};
   instant sweep_at_{};
-  /// Watchers of all services rest in proportion to the size of their answers, or they would take the whole thread.
+  /// Watchers of all services are throttled in proportion to the size of their answers, so that they cannot occupy the
+  /// whole thread.
   instant wide_rest_ends_{};
   bool has_wide_news_{false};
   std::map<std::pair<std::string_view, selection>, kept_answer> kept_;

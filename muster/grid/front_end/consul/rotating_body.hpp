@@ -7,23 +7,23 @@
 
 namespace muster::consul {
 
-/// The text of an answer. Callers take the first item of a list that is sorted by distance, so the equally near ones
-/// take turns in that place.
+/// An answer's body in which the equally near items rotate. This spreads the load, because callers take the first item
+/// of a list that is sorted by distance.
 class rotating_body {
  public:
   rotating_body() = default;
-  /// See `written::nearest_ends`. `seed` chooses the item that comes first at first.
+  /// See `written::nearest_ends`. `seed` chooses the initial rotation.
   rotating_body(std::string text, std::vector<std::size_t> nearest_ends, std::size_t seed);
 
   [[nodiscard]] std::shared_ptr<const std::string> next();
-  /// When all turns have been taken.
+  /// The memory that is used once all rotations are built.
   [[nodiscard]] std::size_t size_bytes() const noexcept { return text_ ? text_->size() * (1 + turns_.size()) : 0; }
 
  private:
   std::shared_ptr<const std::string> text_;
   std::vector<std::size_t> ends_;
   std::size_t seed_{0};
-  std::vector<std::shared_ptr<const std::string>> turns_;  ///< each is written when it first comes
+  std::vector<std::shared_ptr<const std::string>> turns_;  ///< the rotations, each built on first use
   std::size_t turn_{0};
 };
 

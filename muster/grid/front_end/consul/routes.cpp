@@ -73,7 +73,7 @@ edit_result deregister_in_catalog(const arguments& given, std::string_view body)
 }
 
 struct route_row {
-  std::string_view path;  ///< a name follows a last slash
+  std::string_view path;  ///< if it ends with a slash, a name follows
   std::array<std::string_view, 4> parameters{};
   edit_result (*edit)(const arguments&, std::string_view body){nullptr};
   result<written> (*write)(const reading&){nullptr};
@@ -148,7 +148,7 @@ result<api::parsed_target> parse_below_prefix(std::string_view target) {
 
 std::string path_of(const api::parsed_target& target) { return fmt::format("{}", fmt::join(target.segments, "/")); }
 
-/// Whether the value says no more than a missing parameter.
+/// Whether the value is equivalent to omitting the parameter.
 bool is_neutral(std::string_view key, std::string_view value) {
   const bool names_tenancy = key == "ns" || key == "namespace" || key == "partition" || key == "ap";
   if (names_tenancy) return value.empty() || value == "default";
@@ -270,7 +270,8 @@ std::string_view allowed_methods(std::string_view target) {
 }
 
 std::function<void(const result<void>&)> answer_with(api::responder done, const catalog::service_edit& edit) {
-  // A program that stops may have expired already, or may repeat a request whose answer was lost.
+  // Removing something that is missing succeeds: it may have expired, or the client may be retrying after a lost
+  // answer.
   return [done = std::move(done), removes = services::is_removal(edit),
           body = is_external(edit) ? "true" : ""](const result<void>& outcome) {
     done(outcome || (removes && outcome.error().code == errc::not_found) ? api::response{.body = body}
@@ -279,12 +280,12 @@ std::function<void(const result<void>&)> answer_with(api::responder done, const 
 }
 
 api::response refusal_of(const error& cause) {
-  // Clients try again after 503, which is right while an old replica is in the way.
+  // `incompatible` becomes 503, so that clients retry until the old replica has been upgraded.
   return api::to_response(cause, cause.code == errc::unsupported ? 501 : cause.code == errc::incompatible ? 503 : 0);
 }
 
 api::response refusal_of_body(const error& cause) {
-  // Only another datacenter is not found, and Consul answers that with 500.
+  // Here `not_found` can only mean an unknown datacenter, which Consul answers with 500.
   return cause.code == errc::not_found ? api::to_response(cause, 500) : refusal_of(cause);
 }
 

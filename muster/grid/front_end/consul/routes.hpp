@@ -34,7 +34,7 @@ struct routed_request {
 [[nodiscard]] std::function<void(const result<void>&)> answer_with(api::responder done,
                                                                    const catalog::service_edit& edit);
 [[nodiscard]] api::response refusal_of(const error& cause);
-/// The same for an error of `routed_request::edit_from`.
+/// Makes the response for an error of `routed_request::edit_from`.
 [[nodiscard]] api::response refusal_of_body(const error& cause);
 /// Turns an error into Consul's form, which is plain text.
 [[nodiscard]] api::response as_plain_text(api::response answer);

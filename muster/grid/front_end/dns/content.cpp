@@ -74,7 +74,7 @@ std::optional<std::uint16_t> port_for(const zone_name& name, const services::ins
   return std::nullopt;
 }
 
-/// An instance that warns counts only if none passes.
+/// Keeps only the nearest instances. Those with the status `warning` count only if none is passing.
 void keep_nearest(std::vector<const services::instance*>& instances, const config::machine_position& from) {
   if (instances.empty()) return;
   const auto rank = [&](const auto* one) { return std::pair{one->verdict.status, distance_between(from, *one)}; };

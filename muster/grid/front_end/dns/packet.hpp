@@ -57,7 +57,7 @@ struct reply {
   std::vector<record> answers{};
   std::uint32_t ttl_s{0};
 
-  /// Then all answers are CNAME records.
+  /// If this is true, all answers are CNAME records.
   [[nodiscard]] bool is_alias() const { return !answers.empty() && answers.front().type == record_type::cname; }
 
   friend bool operator==(const reply&, const reply&) = default;

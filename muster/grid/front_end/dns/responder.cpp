@@ -36,9 +36,9 @@ reply_limits limits_of(const question& asked, carrier over) {
       over == carrier::tcp ? stream_bytes_max
                            : std::clamp(asked.edns_bytes.value_or(0), plain_datagram_bytes, datagram_bytes_max);
   reply_limits limits{bytes_max};
-  // HAProxy discards truncated addresses, and does not try TCP. It does use truncated SRV records, so these can send
-  // other clients to TCP for all instances. But dnsmasq empties them on the way, and HAProxy is known by its default:
-  // EDNS without more room.
+  // HAProxy discards truncated address replies and does not try TCP, so these are shortened without the truncation bit.
+  // It does use truncated SRV replies, so these keep the bit, and other clients fetch all instances over TCP. But
+  // dnsmasq empties truncated replies, so the bit is also omitted for HAProxy's default: EDNS with 512 bytes.
   const bool is_srv = asked.type == record_type::srv;
   const bool offers_no_more_room = asked.edns_bytes == plain_datagram_bytes && !asked.accepts_dnssec;
   if (!is_srv || over == carrier::tcp || offers_no_more_room) limits.selection_bytes_max = bytes_max;
@@ -150,7 +150,7 @@ void responder::refresh(kept_reply& kept, record_type type, const services::view
   const bool is_node = kept.name.meaning == zone_name::kind::node;
   const auto* service = reads_hosts(kept.name) ? nullptr : choose_service(kept.name.prefix, view).service;
   const std::pair indexes{service != nullptr ? service->index : 0, view.catalog_index};
-  // Only an address, and a name without records, depend on other services. A node has no index.
+  // Only reverse lookups and names without records depend on other services. A node has no index, so it is always read.
   const bool reads_catalog = kept.content.answers.empty() || kept.name.meaning == zone_name::kind::reverse;
   const bool is_current = reads_catalog ? kept.indexes == indexes : kept.indexes.first == indexes.first;
   if (is_current && !is_new && !is_node) return;
@@ -212,8 +212,9 @@ bytes responder::follow_aliases(const question& asked, const reply& start, const
   return write_reply(asked, {response_code::server_failure});  // most likely a loop
 }
 
-/// HAProxy gives up a server as soon as its SRV record is missing, and needs further queries for the address of the
-/// next one. So a sender's selection moves on slowly. It starts at the same place on all replicas.
+/// Chooses the first record of a partial SRV answer. HAProxy drops a server as soon as its record is missing, and needs
+/// further queries for the next one's address. So a sender's selection rotates slowly, and starts at the same record on
+/// all replicas.
 std::size_t responder::first_for_sender(kept_reply& kept, const config::ip_address& sender) {
   constexpr std::size_t queries_per_step = 16;
   constexpr std::size_t sender_bytes = 64;

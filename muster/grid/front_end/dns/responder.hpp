@@ -29,7 +29,7 @@ struct lookups {
   friend bool operator==(const lookups&, const lookups&) = default;
 };
 
-/// The reply SERVFAIL. Returns no bytes for what is no query. Any input is safe, on any thread.
+/// Makes a SERVFAIL reply, or no bytes if the input is not a query. Any input is safe, on any thread.
 [[nodiscard]] bytes server_failure(byte_view query);
 
 /// Whether the reply says that its name, or the target of its alias, does not exist or has no such records.
@@ -42,14 +42,15 @@ class responder {
  public:
   responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
 
-  /// `view` is null while the replica does not serve. Returns no bytes for what is no query. Any input is safe.
+  /// `view` is null while the replica does not serve. Returns no bytes if the input is not a query. Any input is safe.
   [[nodiscard]] bytes answer(byte_view query, const config::ip_address& sender, carrier over,
                              const services::view* view);
 
-  /// For a caller whose view has only the services that were asked for. A service that arrives may bring aliases, so
-  /// call it again until the view covers the result, and then call `answer`. The result is empty for a query that is
-  /// refused or malformed. It may have one name for each label, because a tag and a service's name both may have dots.
-  /// It is valid until the next call of any function.
+  /// Returns the names that the answer needs, for a caller that fetches services on demand. A fetched service may have
+  /// aliases, so repeat the call until the view covers the result, and then call `answer`.
+  ///
+  /// The result is empty for a refused or malformed query. It may have one name for each label, because tags and
+  /// service names may both contain dots. It is valid until the next call of any function.
   [[nodiscard]] const lookups& lookups_of(byte_view query, const config::ip_address& sender,
                                           const services::view& view);
 
@@ -58,7 +59,7 @@ class responder {
   [[nodiscard]] std::size_t kept_count() const noexcept { return kept_.size() + queries_.size(); }
 
  private:
-  /// A question that was asked before. Writing a reply costs far more than sending it.
+  /// A cached reply. Encoding a reply costs far more than sending it.
   struct kept_reply {
     zone_name name{};
     std::pair<std::uint64_t, std::uint64_t> indexes{};  ///< of the service and the catalog, when `content` was made
@@ -68,7 +69,7 @@ class responder {
     bool is_used{false};                                             ///< since the last sweep
   };
 
-  /// The bytes of a query that has come before, without its id. Reading a query costs more than answering it.
+  /// A cached parsed query, keyed by its bytes without the id. Parsing a query costs more than answering it.
   struct kept_query {
     question asked{};
     std::array<kept_reply*, 2> replies{};       ///< by `carrier`; null until it is needed
@@ -96,7 +97,7 @@ class responder {
   std::unordered_map<std::string, kept_reply> kept_;
   std::unordered_map<std::string, kept_query> queries_;
   instant sweep_at_{};
-  std::string query_key_;         ///< kept for its memory
+  std::string query_key_;         ///< a buffer that is reused to avoid allocations
   std::size_t written_bytes_{0};  ///< since both maps were cleared
 };
 

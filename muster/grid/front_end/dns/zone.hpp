@@ -26,7 +26,7 @@ struct zone_name {
   std::string domain{};
   std::string prefix{};  ///< what stands before `.service`, `.near` or `.node`
   config::ip_address address{};
-  std::string port{};  ///< the name of one, or empty for the default port
+  std::string port{};  ///< a named port, or empty for the default port
   bool wants_nearest{false};
 };
 

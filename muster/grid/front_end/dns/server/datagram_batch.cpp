@@ -60,7 +60,7 @@ void datagram_batch::send_replies(int socket) {
     messages[i].msg_hdr = header_for(path, data[i]);
     clear_interface(messages[i].msg_hdr);
   }
-  // The call stops at a datagram that fails, and the next call then fails at once.
+  // `sendmmsg` stops at a datagram that fails. The next call then sends nothing, and the loop skips that datagram.
   for (std::size_t next = 0; next < count;) {
     const int sent = ::sendmmsg(socket, &messages[next], static_cast<unsigned>(count - next), MSG_DONTWAIT);
     next += static_cast<std::size_t>(std::max(sent, 1));

@@ -64,7 +64,7 @@ void dns_door::wake() {
 }
 
 void dns_door::turn() {
-  // This comes before the look at the services, so that no later change is missed.
+  // Set this before reading the services, so that `wake` misses no later change.
   has_waiting_ = !waiting_.empty();
   std::set<services::wake_request> asleep;
   std::erase_if(waiting_, [&](const waiting_query& one) {

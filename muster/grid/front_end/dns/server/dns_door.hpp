@@ -20,7 +20,7 @@ class dns_door {
   using lookup_source = std::function<const lookups&(const services::view&)>;
   /// Both of the door's threads call these. They must not block.
   struct ports {
-    /// Returns a view that has these names. It is null if there will soon be one, and an error if there will not.
+    /// Returns a view that covers these names, or null if one is being fetched. Fails if none can be fetched.
     std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
     std::function<void(const services::wake_request&)> start_service;
     /// While this is true, a name without an answer is a failure, so that the resolver asks another server.
@@ -36,7 +36,7 @@ class dns_door {
   [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted,
                                                                os::full_port_log log,
                                                                os::passed_sockets* inherited = nullptr);
-  /// Makes the waiting queries look at the services. Any thread may call it.
+  /// Retries the waiting queries against the current services. Any thread may call it.
   void wake();
   void stop() { strand_.stop(); }
 

@@ -93,7 +93,7 @@ struct stream_pool {
   std::optional<std::vector<file_descriptor>> handed_over;
 };
 
-/// A connection, on which two bytes with its length precede each message.
+/// A TCP connection. Each message has a two-byte length prefix.
 class dns_stream : public std::enable_shared_from_this<dns_stream> {
  public:
   dns_stream(tcp::socket socket, const config::ip_address& sender, dns_dispatcher& dispatcher, stream_pool& pool)
@@ -174,7 +174,7 @@ class asio_dns_server final : public dns_server {
     const udp::endpoint own{wanted.address(), port_};
     auto bound = inherited.take_bound(SOCK_DGRAM, own.data(), own.size());
     datagrams_ = bound ? udp::socket{context_, own.protocol(), bound.release()} : udp::socket{context_, own};
-    // It holds the queries that arrive during a reload. The kernel's `rmem_max` limits it.
+    // The buffer holds the queries that arrive during a reload. The kernel's `rmem_max` limits its size.
     datagrams_.set_option(udp::socket::receive_buffer_size{datagram_buffer_bytes});
     for (auto& connection : inherited.take_connections(port_)) {
       start_stream({context_, wanted.protocol(), connection.release()});
@@ -207,7 +207,7 @@ class asio_dns_server final : public dns_server {
   }
 
  private:
-  /// It first waits, because a connection may have been accepted and not yet started.
+  /// Waits before the first check, because a connection may have been accepted but not yet started.
   void await_answers(std::chrono::steady_clock::time_point deadline) {
     retry_timer_.expires_after(std::chrono::milliseconds{2});
     retry_timer_.async_wait([this, deadline](error_code) {

@@ -32,9 +32,9 @@ class dns_server {
   struct options {
     std::string host;
     std::uint16_t port{0};
-    std::vector<config::ip_network> stream_networks;  ///< others may not take up connections
+    std::vector<config::ip_network> stream_networks;  ///< only these networks may connect over TCP
     std::size_t waiting_max{1024};
-    passed_sockets* inherited{nullptr};  ///< the server takes those with its address when it starts
+    passed_sockets* inherited{nullptr};  ///< the server takes over the sockets that have its address
     full_port_log log{};
   };
 
