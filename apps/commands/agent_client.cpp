@@ -88,15 +88,16 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
   if (!answer) return fail(answer.error());
   const auto refusal = printable(member_of_answer(*answer, "error"));
   if (answer->status == 200 ? client.peer_.replica.empty() : refusal.empty()) {
-    return fail(errc::incompatible, "what answers at {} is not Muster; name the agent with --agent or MUSTER_ADDR",
+    return fail(errc::incompatible,
+                "the program that answers at {} is not Muster; give the agent's address with --agent or MUSTER_ADDR",
                 access->url);
   }
   if (answer->status == 200 || (answer->status == 503 && needs != need::replica)) return client;
   // A command without credentials reports `unavailable`, because the agent may be about to write the first token's
   // file.
   const bool is_rejected = client.has_credentials() && (answer->status == 401 || answer->status == 429);
-  return fail(is_rejected ? errc::permission_denied : errc::unavailable, "the agent at {} refuses: {}", access->url,
-              refusal);
+  return fail(is_rejected ? errc::permission_denied : errc::unavailable, "the agent at {} rejected the request: {}",
+              access->url, refusal);
 }
 
 result<api::response> agent_client::greet() {
@@ -139,7 +140,7 @@ result<api::response> agent_client::call(const api::request& asked) const {
     *is_rejected_ = true;
   }
   return fail(errc::permission_denied,
-              "the login or the token is not accepted any more; MUSTER_TOKEN gives the command a token");
+              "the login or the token is not accepted any more; set MUSTER_TOKEN to a valid token");
 }
 
 result<api::response> agent_client::send(const api::request& asked) const {
@@ -173,7 +174,7 @@ result<api::response> agent_client::send(const api::request& asked) const {
   boost::json::error_code ignored;
   auto refusal = boost::json::parse(response.body, ignored);
   if (const auto sentence = operate::field(refusal, "error"); !sentence.empty()) {
-    refusal.as_object()["error"] = sentence + "; MUSTER_TOKEN gives the command a token";
+    refusal.as_object()["error"] = sentence + "; set MUSTER_TOKEN to a valid token";
     response.body = serialize_json(refusal);
   }
   return response;
@@ -182,7 +183,7 @@ result<api::response> agent_client::send(const api::request& asked) const {
 result<config::property_map> agent_client::complete_for_ice(config::property_map properties) const {
   if (peer_.locator.empty()) {
     return fail(errc::incompatible,
-                "this command needs Ice, and the replica behind {} names no locator; give --locator", url_);
+                "this command needs Ice, but the replica behind {} reports no locator; give --locator", url_);
   }
   properties["Ice.Default.Locator"] = peer_.locator;
   if (!token_.empty()) properties.try_emplace("IceGridAdmin.Password", token_);

@@ -116,8 +116,8 @@ result<void> check_reach(const agent_plan& plan) {
   }
   if (!plan.options.tls.empty() || plan.options.is_insecure) return {};
   return fail(errc::invalid_argument,
-              "beyond loopback an agent needs --tls DIR (see `muster tls --help`), or --insecure to trust everybody on "
-              "the network");
+              "to use addresses beyond loopback, an agent needs --tls DIR (see `muster tls --help`), or --insecure to "
+              "trust everybody on the network");
 }
 
 result<void> plan_addresses(agent_plan& plan) {
@@ -193,7 +193,8 @@ result<std::string> default_data_folder() {
   const char* home = std::getenv("HOME");             // NOLINT(concurrency-mt-unsafe)
   if (state != nullptr && *state == '/') return fmt::format("{}/muster-agent", state);
   if (home != nullptr && *home == '/') return fmt::format("{}/.local/state/muster-agent", home);
-  return fail(errc::invalid_argument, "this user has no home folder; give --data");
+  return fail(errc::invalid_argument,
+              "HOME is not set to an absolute path, so there is no default data directory; give --data");
 }
 
 std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std::uint16_t port) {

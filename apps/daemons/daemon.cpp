@@ -28,7 +28,8 @@ constexpr std::string_view trial_passed = "the configuration is valid for ";
 result<void> examine_successor(const daemon_description& description, const os::own_program& program,
                                const lifetime& running) {
   using question = os::own_program::question;
-  if (!description.check_configuration) return fail(errc::unsupported, "only a node can be reloaded");
+  if (!description.check_configuration)
+    return fail(errc::unsupported, "only a node can be reloaded; restart this registry instead");
   const auto version = program.ask(question::version);
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
@@ -43,13 +44,16 @@ result<void> examine_successor(const daemon_description& description, const os::
   if (verdict->starts_with(trial_passed)) {
     const auto next_name = verdict->substr(trial_passed.size());
     if (next_name == description.name) return {};
-    return fail(errc::invalid_argument, "the configuration or the certificate now names '{}', but this is '{}'",
+    return fail(errc::invalid_argument,
+                "the configuration or the certificate now names '{}', but this daemon runs as '{}'; a reload cannot "
+                "change the name",
                 next_name, description.name);
   }
   const auto prefix = fmt::format("{}: error: ", description.program);
   if (verdict->starts_with(prefix)) verdict->erase(0, prefix.size());
   return fail(errc::invalid_argument, "{}",
-              verdict->empty() ? "the installed program has ended without a word" : *verdict);
+              verdict->empty() ? "the installed program exited without any output while it checked the configuration"
+                               : *verdict);
 }
 
 /// The status text for the service manager. packaging/muster-systemd reads a reload's outcome from it, and uses the

@@ -262,7 +262,7 @@ std::function<void(uuid, uuid)> node_driver::grid_changer() {
 }
 
 void node_driver::close_for_agent(node_protocol::link_id link) {
-  input_callback (&grid_node::node::handle_closed)(link, std::string{"it is of no use to the agent"});
+  input_callback (&grid_node::node::handle_closed)(link, std::string{"the agent cannot use this session"});
 }
 
 void node_driver::perform(grid_node::host_action action) {

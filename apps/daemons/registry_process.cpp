@@ -42,7 +42,11 @@ void await_stop_step(const std::function<void(std::function<void()>)>& begin, ev
   auto ended = promise->get_future();
   begin([promise] { promise->set_value(); });
   if (ended.wait_for(stop_timeout) != std::future_status::ready) {
-    log.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
+    log.write(event{severity::warning, "stop_overdue"}
+                  .with("seconds", stop_timeout.count())
+                  .with("message",
+                        "a step of the shutdown timed out, so the replica stops without waiting for it; look for a "
+                        "slow disk or an overloaded host"));
   }
 }
 
@@ -315,7 +319,8 @@ result<void> replica_core::add_servants(const ice::servant_context& adapters) {
 result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
   const auto view_for = [this](const auto& /*names*/) -> result<std::shared_ptr<const services::view>> {
     const auto state = service_->current();
-    if (!state->knows_services) return fail(errc::unavailable, "this replica still awaits its nodes");
+    if (!state->knows_services)
+      return fail(errc::unavailable, "this replica is still waiting for its nodes to report their services; try again");
     return std::shared_ptr<const services::view>{state, &state->services};
   };
   dns_door_.emplace(settings_.services,
@@ -512,7 +517,7 @@ std::string registry_process::map_warning() const {
       usage.used_bytes * 100 / std::max<std::uint64_t>(usage.map_limit_bytes - usage.reserved_bytes, 1);
   return percent < setup_.settings.database.map_warn_percent
              ? ""
-             : fmt::format("the database has {}% of its largest size", percent);
+             : fmt::format("the database has reached {}% of its size limit", percent);
 }
 
 os::http_routes registry_process::pages() {

@@ -36,7 +36,7 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
   const auto repaired = are_rows_usable ? os::drop_harmless_damage(directory) : fail(damage);
   if (repaired) {
     report(event{severity::error, "database_repaired"}, *repaired,
-           "the replica goes on without the damaged part, which it does not need");
+           "the replica continues without the corrupt part, which it does not need");
     return {};
   }
   if (repaired.error().code != errc::corrupt) {
@@ -55,7 +55,7 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
   }
   const auto kept = os::set_database_aside(directory, *meta);
   if (!kept) return fail(kept.error().code, "{}; it cannot be set aside: {}", damage.message, kept.error().message);
-  report(event{severity::error, "database_damaged"}, *kept, "the replica needs the data of another one");
+  report(event{severity::error, "database_damaged"}, *kept, "this replica must copy the data from another replica");
   return {};
 }
 

@@ -10,15 +10,15 @@ namespace muster::apps {
 std::string waiting_reason(const registry::published_state& state, bool is_open) {
   using replication::phase;
   switch (state.phase) {
-    case phase::asking: return "it is asking the other replicas whether it may be the master";
-    case phase::copying: return "it is copying the database of another replica";
-    case phase::storing_role: return "it is writing its new role to its disk";
-    case phase::catching_up: return fmt::format("it is catching up with master '{}'", state.master_name);
+    case phase::asking: return "this replica is asking the other replicas whether it may be the master";
+    case phase::copying: return "this replica is copying the database of another replica";
+    case phase::storing_role: return "this replica is writing its new role to its disk";
+    case phase::catching_up: return fmt::format("this replica is catching up with master '{}'", state.master_name);
     case phase::searching:
     case phase::opening:
       if (!state.trouble.empty()) return state.trouble;
-      return "it has no session with a master; check that the master is running, and that this replica reaches it "
-             "through --join or Ice.Default.Locator";
+      return "this replica has no session with a master; check that the master is running, and that this replica "
+             "reaches it through --join or Ice.Default.Locator";
     case phase::refused:
     case phase::stepped_down:
     case phase::start_refused:
@@ -27,11 +27,11 @@ std::string waiting_reason(const registry::published_state& state, bool is_open)
     case phase::read_only:
     case phase::active: break;
   }
-  if (!is_open) return "it has not opened its client endpoints yet";
+  if (!is_open) return "this replica has not opened its client endpoints yet";
   if (state.phase != phase::serving || state.is_writable()) return {};
   if (!state.trouble.empty()) return state.trouble;
-  return "it accepts changes only while its disk works and it has the slaves that Muster.Registry.MinActiveSlaves "
-         "requires";
+  return "this master accepts no changes; check that its disk works, and that it has the slaves that "
+         "Muster.Registry.MinActiveSlaves requires";
 }
 
 wait_log::wait_log(std::function<std::string()> reason, event_log& log) : reason_{std::move(reason)}, log_{log} {

@@ -145,8 +145,8 @@ void report_if_unconfirmed(const grid_connection& grid, report& out) {
   const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
   if (!answer || answer->status < 500) return;  // IceGrid and older releases cannot tell
   json::error_code damage;
-  out.add_error({errc::unavailable,
-                 "that may be wrong, so try again: " + operate::field(json::parse(answer->body, damage), "error")});
+  out.add_error({errc::unavailable, "the errors above may be based on unconfirmed data, so try again: " +
+                                        operate::field(json::parse(answer->body, damage), "error")});
 }
 
 /// The id of a running rollout that makes exactly this change, or an empty string.
@@ -244,7 +244,8 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
   for (const auto& node : nodes->as_array()) {
     const auto name = operate::field(node, "name");
     if (operate::field(node, "state") == "down" && affected.contains(name) && std::ranges::count(*seen, name) != 0) {
-      out.warn(fmt::format("node '{}' is down; its servers change once it connects, and may restart then", name));
+      out.warn(
+          fmt::format("node '{}' is down; its servers get the change when it reconnects, and may restart then", name));
     }
   }
 }
@@ -262,12 +263,14 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
         change.after != nullptr && !line.is_forced && operate::field(*rollout, "running") == "true";
     if (!needs_force) {
       // The differences are those to the stored descriptor, which some servers do not run during a rollout.
-      out.warn(found + "; this change ends it, and may restart more servers than it lists");
+      out.warn(found + "; this change cancels the rollout, and may restart more servers than it lists");
     } else if (line.is_dry_run) {
       out.warn(found + "; until it ends, this change needs --force");
     } else {
-      report_refusal(change, {errc::conflict, found + "; wait for its end, use `muster app undo`, or add --force"},
-                     out);
+      report_refusal(
+          change,
+          {errc::conflict, found + "; wait for it to finish, roll it back with `muster app undo`, or add --force"},
+          out);
     }
   }
 }

@@ -76,7 +76,7 @@ result<json::value> request_rollback(const config::app_command_line& line, const
 std::string rollback_text(const json::value& change, bool is_dry_run) {
   const auto name = printable(field(change, "name"));
   if (field(change, "outcome") == "unchanged") {
-    return fmt::format("application '{}' is as in version {} already\n", name, field(change, "version"));
+    return fmt::format("application '{}' already matches version {}\n", name, field(change, "version"));
   }
   return fmt::format("application '{}' {}rolled back to version {}\n{}{}", name, is_dry_run ? "would be " : "",
                      field(change, "version"), servers_text(change.at("servers").as_object()),

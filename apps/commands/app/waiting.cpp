@@ -25,7 +25,7 @@ std::string progress_of(const boost::json::value& rollout) {
   using operate::field;
   if (rollout.is_null()) return "waiting for the servers ...";
   return fmt::format("{}: {} of {} servers have the new descriptor ...",
-                     rollout.at("failure").is_null() ? "rolling" : "going back", field(rollout, "switched"),
+                     rollout.at("failure").is_null() ? "rolling" : "rolling back", field(rollout, "switched"),
                      field(rollout, "total"));
 }
 
@@ -69,7 +69,8 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   const auto outcome = pending.get();
   if (outcome) return {};
   if (!listed && listed.error().code == errc::outcome_unknown) {
-    return fail(errc::outcome_unknown, "the master does not answer any more; see `muster status`");
+    return fail(errc::outcome_unknown,
+                "the master does not answer any more, so the outcome of the change is unknown; see `muster status`");
   }
   auto message = outcome.error().message;
   std::ranges::replace(message, '\n', ' ');                     // the master gives each server that has failed a line

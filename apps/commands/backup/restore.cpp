@@ -30,7 +30,9 @@ result<catalog::state> read_saved_state(const std::string& folder) {
   registry::database_content content;
   if (const auto read = os::visit_database(folder, content); !read) return fail(read.error());
   if (!content.decoded_meta().history.has_database()) {
-    return fail(errc::not_found, "'{}' has no data of a grid", folder);
+    return fail(errc::not_found,
+                "'{}' has no data of a grid; give a directory written by `muster backup save` or `muster db backup`",
+                folder);
   }
   return content.take_state();
 }
@@ -69,7 +71,8 @@ std::vector<std::string> deployments_of(const restore_step& step, const catalog:
 result<void> check_consent(std::span<const restore_step> steps, const catalog::state& current,
                            const operate::command_line& line, const operate::api_client& master) {
   if (!option_of(line, "force") && std::ranges::any_of(steps, &restore_step::removes)) {
-    return fail(errc::conflict, "the removals need --force");
+    return fail(errc::conflict,
+                "the restore would remove entries that are not in the backup, and such removals need --force");
   }
   if (option_of(line, "allow-down")) return {};
   std::set<std::string> absent;
@@ -83,8 +86,8 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
   }
   if (absent.empty()) return {};
   return fail(errc::conflict,
-              "servers cannot run on '{}' now, so this needs --allow-down, which also accepts an outage while the last "
-              "instance of a service restarts",
+              "servers cannot run on '{}' now (see `muster nodes list`); to restore anyway, add --allow-down, which "
+              "also accepts an outage while the last instance of a service restarts",
               fmt::join(absent, "', '"));
 }
 
@@ -172,10 +175,10 @@ result<int> restore(const operate::command_line& line, const operate::api_client
   } else if (const auto failures = carry_out(*steps, *current, registry, option_of(line, "allow-down").has_value());
              !failures.empty()) {
     for (const auto& failure : failures) print_error(line.program, printable(failure.message));
-    return fail(errc::conflict, "the restore is incomplete; repeat the command when the cause is gone");
+    return fail(errc::conflict, "the restore is incomplete; fix the errors above, and repeat the command");
   } else if (std::ranges::count(*steps, restore_step::action::skip, &restore_step::verb) != 0) {
     return fail(errc::invalid_argument,
-                "all is restored but the skipped applications, which are invalid in the backup");
+                "the skipped applications are invalid in the backup; everything else is restored");
   }
   const auto failing = failures_of_servers(*saved, line, registry);
   if (!failing) return fail(failing.error().code, "cannot check the servers: {}", failing.error().message);

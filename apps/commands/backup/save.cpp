@@ -18,7 +18,9 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
   const auto replica = field(*about, "replica");
   if (!of_master && !option_of(line, "stale")) {
     data.end(/*is_saved=*/false);
-    return fail(errc::unavailable, "no master confirms its data ({}); --stale takes that of '{}'",
+    return fail(errc::unavailable,
+                "no master is reachable to confirm the data ({}), so the backup could be stale; use --stale to back up "
+                "replica '{}' anyway",
                 of_master.error().message, replica);
   }
   const os::backup_heading heading{bytes_from_base64(field(*about, "meta")), field(*about, "instance"),
@@ -29,7 +31,8 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
   const auto isolated = field(*about, "isolated");
   data.end(/*is_saved=*/size && (of_master || !isolated.empty()));
   if (!size) return fail(size.error());
-  if (!of_master) print_warning(line.program, "no master has confirmed this data, so it may lack changes");
+  if (!of_master)
+    print_warning(line.program, "no master has confirmed the data in this backup, so it may lack changes");
   if (isolated == "true") {
     print_warning(
         line.program,

@@ -24,7 +24,10 @@ result<configurations> load_stock_files(const std::vector<std::string>& files) {
     auto properties = load_tool_properties("muster db import", {{"Ice.Config", file}});
     if (!properties) return fail(properties.error());
     if (config::value_of(*properties, "IceGrid.Registry.Client.Endpoints").empty()) {
-      return fail(errc::invalid_argument, "'{}' lacks IceGrid.Registry.Client.Endpoints, so it is no registry's", file);
+      return fail(
+          errc::invalid_argument,
+          "'{}' lacks IceGrid.Registry.Client.Endpoints; give --icegrid-config the configuration file of a registry",
+          file);
     }
     const auto name = ice::stock_replica_name(*properties);
     if (out.contains(name)) warn_of_unused("--icegrid-config", "if a later file is for the same replica, here " + name);
@@ -68,15 +71,15 @@ result<void> look_for_obstacles(const ice::admin_client& client, configurations&
       known[name] = *std::move(properties);
     } else {
       out.push_back(
-          fmt::format("the registry '{}' does not show its properties, so nothing has checked whether it can "
-                      "move; give its file with --icegrid-config",
+          fmt::format("the registry '{}' does not show its properties, so they were not checked for obstacles to the "
+                      "migration; give its file with --icegrid-config",
                       name));
     }
   }
   const auto ports = stock_ports_of(client);
   for (const auto& [name, properties] : known) {
     for (const auto& obstacle : ice::find_obstacles(properties, ports))
-      out.push_back("for a move: " + printable(obstacle));
+      out.push_back("before the migration: " + printable(obstacle));
   }
   return {};
 } catch (const Ice::Exception&) {
@@ -126,8 +129,9 @@ result<move_survey> move_survey::take(const ice::admin_client& client, const tra
   const auto warn_of = [&](const std::vector<std::string>& ids, std::string_view text) {
     if (!ids.empty()) out.warnings.push_back(fmt::format("{}: {}", text, fmt::join(ids, ", ")));
   };
-  warn_of(servers->disabled, "these servers are disabled, and stay so");
-  warn_of(servers->running, "these manual servers run, and you must start them again when their nodes have moved");
+  warn_of(servers->disabled, "these servers are disabled, and stay disabled after the migration");
+  warn_of(servers->running,
+          "these servers with manual activation are running; start them again after their nodes have migrated");
   warn_of(servers->unknown, "these servers may be disabled, but their nodes do not answer");
   return out;
 }

@@ -29,7 +29,7 @@ int fail_db_command(std::string_view verb, const error& cause) {
 os::damage_report warn_of_damage(std::string_view verb) {
   return [verb](const error& damage) {
     print_warning(fmt::format("muster db {}", verb),
-                  damage.message + "; the copy has all data, and leaves the damaged part out");
+                  damage.message + "; the copy has all data, and omits the corrupt part");
   };
 }
 
@@ -129,8 +129,9 @@ int run(const config::restore_database& command) {
   const auto tokens = token_names_in(command.database);
   auto text = fmt::format("{} bytes in {}; its next start as master begins a new term\n", *size, command.database);
   if (!tokens.empty()) {
-    text += printable(fmt::format("these tokens are valid in it, even if you have removed them since: {}",
-                                  fmt::join(tokens, ", "))) +
+    text += printable(fmt::format(
+                "these tokens are valid in the restored database, even if you have removed them since the backup: {}",
+                fmt::join(tokens, ", "))) +
             '\n';
   }
   print_result(

@@ -114,7 +114,8 @@ class erasure_check {
     std::vector<catalog::row> unused_rows;
     if (!catalog::apply(next, change, ++last_serial_, unused_rows)) return {};  // let the master decide
     if (const auto erased = replaces_descriptor(change) ? find_erased(next) : names{}; !erased.empty()) {
-      return fail(errc::conflict, "it would remove '{}' with its data; deploy a merged descriptor, or use --force",
+      return fail(errc::conflict,
+                  "this change would remove '{}' with its data; deploy a merged descriptor, or use --force",
                   fmt::join(erased, "', '"));
     }
     rehearsed_ = std::move(next);
@@ -181,7 +182,10 @@ int apply_diverged(const config::show_diverged_tail& command, std::span<const ca
   if (!sent) return fail_diverged(sent.error());
   report.add_line(fmt::format("{} of {} changes applied", skipped + *sent, changes.size()));
   if (const auto noted = os::note_applied(command.file, *applied, total); !noted) {
-    print_warning(diverged_program, noted.error().message + "; end the problem with --discard, as the replica's user");
+    print_warning(
+        diverged_program,
+        noted.error().message +
+            "; to clear the problem in `muster status`, run this command with --discard as the replica's user");
   }
   return skipped + *sent == changes.size() ? 0 : 1;
 }

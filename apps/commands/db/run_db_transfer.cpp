@@ -152,8 +152,10 @@ result<bool> store_import(const config::import_database& command, const os::data
   registry::database_content stored;
   if (auto loaded = (*store)->load(stored); !loaded) return fail(loaded.error());
   if (stored.decoded_meta().lost) {
-    return fail(errc::conflict, "'{}' was damaged, and awaits another replica's data; import into a new directory",
-                command.database);
+    return fail(
+        errc::conflict,
+        "the database in '{}' was corrupt, and is waiting for another replica's data; import into a new directory",
+        command.database);
   }
   if (stored.decoded_meta().last_role == replication::role::slave) {
     return fail(errc::conflict,

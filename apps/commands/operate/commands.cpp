@@ -144,7 +144,9 @@ result<int> command_node(const command_line& line, const api_client& registry) {
   if (!node) return fail(node.error());
   const auto state = field(*node, "state");
   if (line.verb == "drain" && state != "drained") {
-    return fail(errc::unavailable, "node '{}' is {} now, and its servers may still run", line.name, state);
+    return fail(errc::unavailable,
+                "the drain did not finish: node '{}' is {} now, and its servers may still run; see `muster status`",
+                line.name, state);
   }
   const auto view = describes ? detail_view(*node) : printable(line.name + ": " + state) + '\n';
   fmt::print("{}", line.writes_json ? json_line(*node) : view);
@@ -177,8 +179,8 @@ result<int> promote_replica(const command_line& line) {
 result<int> rejoin_replica(const command_line& line, const api_client& registry) {
   const auto replicas = registry.call("POST", {"replicas", line.name, "rejoin"});
   if (!replicas) return fail(replicas.error());
-  const auto text =
-      printable(line.name) + ": slave; its former data is beside its database, in the last folder before-rejoin-N\n";
+  const auto text = printable(line.name) +
+                    ": slave; its previous data is saved in its database directory, in the newest before-rejoin-N\n";
   fmt::print("{}", line.writes_json ? json_line(*replicas) : text);
   return 0;
 }
@@ -201,7 +203,7 @@ result<int> command_servers(const command_line& line, const api_client& registry
   const auto selected = registry.call("GET", {"servers"}, line.selection);
   if (!selected) return try_application(line, registry, selected.error());
   const auto& servers = selected->as_array();
-  if (servers.empty()) return fail(errc::not_found, "no server matches");
+  if (servers.empty()) return fail(errc::not_found, "no server matches; `muster servers list` shows the servers");
   if (line.verb == "logs") return show_logs(line, registry, servers);
   if (line.verb == "restart") return restart_servers(line, registry, servers);
   const auto answers = apply_to_servers(line, registry, servers);

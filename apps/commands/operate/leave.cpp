@@ -19,7 +19,7 @@ result<int> leave_grid(const command_line& line) {
     }
     const auto node = os::node_directory::open(folder);
     if (!node && node.error().code == errc::locked) {
-      return fail(errc::locked, "a node runs in '{}'; stop it first", folder.string());
+      return fail(errc::locked, "a node is running with the data directory '{}'; stop it first", folder.string());
     }
     if (const auto forgotten = node.and_then(&os::node_directory::forget_grid); !forgotten) {
       return fail(forgotten.error());
@@ -30,7 +30,7 @@ result<int> leave_grid(const command_line& line) {
         printable(line.name) + ": belongs to no grid, and joins the one that its locator names when it starts\n");
     return 0;
   }
-  return fail(errc::not_found, "'{}' is not the data folder of a node or an agent", line.name);
+  return fail(errc::not_found, "'{}' is not the data directory of a node or an agent", line.name);
 }
 
 }  // namespace muster::apps::operate

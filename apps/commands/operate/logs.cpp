@@ -94,8 +94,10 @@ void follow_server(const command_line& line, const api_client& registry, const l
     followers.emplace_back(line, printer, id, std::string{node_protocol::journal_log});
   } else if (is_new) {
     if (line.shows_times && !line.follows) {
-      print_warning(line.program,
-                    printable(id + ": only programs without Ice that a node of 0.5 has started have times"));
+      print_warning(
+          line.program,
+          printable(id +
+                    ": --timestamps works only for programs without Ice that were started by a node of 0.5 or later"));
     }
     for (const auto& file : streams_of(registry, source, line.follows)) followers.emplace_back(line, printer, id, file);
   }
@@ -154,7 +156,7 @@ result<int> show_logs_by_name(command_line line, const api_client& registry) {
     if (!servers) continue;
     if (servers->as_array().empty() && !line.follows &&
         failed_servers{registry}.of_application(line.name, {}).empty()) {
-      return fail(errc::not_found, "'{}' has no copies", line.name);
+      return fail(errc::not_found, "'{}' has no copies, so there are no logs to show", line.name);
     }
     return show_logs(line, registry, servers->as_array());
   }

@@ -90,7 +90,8 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
     const auto node = grid.state_of(grid.server(id).node);
     const bool is_for_node = node.starts_with("drain") || (planned.allows_down_nodes && node != "up");
     if (!is_for_node && !has_argument(line.selection, "group")) {
-      return fail(errc::conflict, "{}: the server is disabled, so it could not start again", id);
+      return fail(errc::conflict,
+                  "{}: the server is disabled, so it could not start again; run `muster servers enable` first", id);
     }
     report.leave_out(id, is_for_node ? "is on a node that is " + node : "is disabled");
   }

@@ -28,8 +28,8 @@ result<json::value> revoke_until_answered(const command_line& line) {
   }
   if (answer) return answer;
   return fail(errc::outcome_unknown,
-              "the answer was lost, as it is when the command runs on the machine that it revokes; run it again on "
-              "another one ({})",
+              "the answer was lost, so the revocation may not be stored; this happens on the machine that is being "
+              "revoked, so run the command again on another one ({})",
               answer.error().message);
 }
 
@@ -38,12 +38,14 @@ std::string secrets_text(const json::value& answer) {
   for (const auto& program : answer.at("programs").as_array()) {
     servers_by_application[field(program, "application")].push_back(field(program, "server"));
   }
-  std::string out = answer.at("was_server").as_bool()
-                        ? "It was a server, so it has had the whole database, and the tokens that were sent to it.\n"
-                          "Empty its data folder before you give it a new certificate.\n"
-                        : "";
-  if (servers_by_application.empty()) return out + "It has had the secrets of no program that this replica knows of.\n";
-  out += "It has had the secrets of these programs:\n";
+  std::string out =
+      answer.at("was_server").as_bool()
+          ? "The machine was a server, so it has had the whole database, and the tokens that were sent to it.\n"
+            "Empty its data directory before you give it a new certificate.\n"
+          : "";
+  if (servers_by_application.empty())
+    return out + "As far as this replica knows, the machine has received no program's secrets.\n";
+  out += "The machine has received the secrets of these programs:\n";
   for (const auto& [application, servers] : servers_by_application) {
     out += printable(fmt::format("  {}: {}", application, fmt::join(servers, ", "))) + '\n';
   }
@@ -52,10 +54,12 @@ std::string secrets_text(const json::value& answer) {
 
 void warn_of_pending(const command_line& line, const json::array& pending) {
   for (const auto& [reason, text] :
-       {std::pair{"too_old", "these are too old to obey, and accept the certificates until you upgrade them"},
-        std::pair{"unconfirmed", "these have not confirmed the revocation; see `muster status`"},
-        std::pair{"absent",
-                  "these are not connected; if they run 0.5 or later, they get the revocation when they return"}}) {
+       {std::pair{"too_old",
+                  "these peers are too old to enforce revocations, and accept the certificates until you upgrade them"},
+        std::pair{"unconfirmed", "these peers have not confirmed the revocation; see `muster status`"},
+        std::pair{
+            "absent",
+            "these peers are not connected; if they run 0.5 or later, they get the revocation when they reconnect"}}) {
     std::vector<std::string> names;
     for (const auto& one : pending) {
       if (field(one, "reason") == reason) {
@@ -81,11 +85,13 @@ result<int> revoke_machine(const command_line& line) {
   }
   (void)std::fflush(stdout);
   if (!answer->at("known").as_bool()) {
-    print_warning(line.program, fmt::format("this replica has met no machine named '{}'; check the name", line.name));
+    print_warning(line.program,
+                  fmt::format("this replica has never seen a machine named '{}'; check the name", line.name));
   }
   warn_of_pending(line, answer->at("pending").as_array());
   if (answer->at("spares_last_certificate").as_bool()) {
-    print_warning(line.program, "the machine's last certificate was made after that time, and stays valid");
+    print_warning(line.program,
+                  "the machine's last certificate was issued after the time of the revocation, and stays valid");
   }
   return 0;
 }

@@ -98,7 +98,10 @@ result<void> rollout_follower::follow(const error& refusal) {
                   found.error().message);
     }
     if (found && found->as_array().empty()) {
-      return record_.is_null() ? fail(refusal) : fail(errc::conflict, "the master no longer has this rollout");
+      return record_.is_null()
+                 ? fail(refusal)
+                 : fail(errc::conflict,
+                        "the master no longer has this rollout; check the deployed version with `muster app list`");
     }
     if (found) record_ = found->at(0);
     if (found && field(record_, "state") != "running") {
@@ -107,7 +110,8 @@ result<void> rollout_follower::follow(const error& refusal) {
       return is_own_answer ? fail(refusal) : outcome();
     }
     if (!std::exchange(has_announced_wait_, true)) {
-      print_warning(subject_.program, "the master has not finished the rollout; waiting for it, or for its successor");
+      print_warning(subject_.program,
+                    "the master has not finished the rollout; waiting for this master or its successor to continue it");
     }
     if (found && field(record_, "running") == "true") {
       deadline = os::now() + successor_patience;
@@ -122,7 +126,7 @@ result<void> rollout_follower::follow(const error& refusal) {
   }
   return fail(
       errc::outcome_unknown,
-      "no master has gone on with the rollout within {} s; the next one does that by itself, see `muster status`",
+      "no master has continued the rollout within {} s; the next master resumes it automatically; see `muster status`",
       successor_patience.count());
 }
 
@@ -131,7 +135,7 @@ result<void> rollout_follower::outcome() const {
   const auto failure = printable(field(record_, "failure"));
   if (state == "failed") return fail(errc::conflict, "the rollout has failed, because {}", failure);
   if (state != "complete") {
-    return fail(errc::conflict, "the rollout is interrupted until `muster app resume` or `undo`{}{}",
+    return fail(errc::conflict, "the rollout is interrupted until you run `muster app resume` or `muster app undo`{}{}",
                 failure.empty() ? "" : ": ", failure);
   }
   if (!subject_.is_restart) warn_of_left_out(subject_.program, record_);

@@ -74,7 +74,7 @@ std::string rollout_text(const json::value& rollout) {
   std::string state = "unfinished";  // a replica of 0.2.0 does not say whether it runs
   const auto reason = field(rollout, "waiting");
   if (running == "false") state = "interrupted";
-  if (running == "true") state = field(rollout, "failure").empty() ? "running" : "going back";
+  if (running == "true") state = field(rollout, "failure").empty() ? "running" : "rolling back";
   if (!reason.empty()) state = "waiting";
   if (const auto user = field(rollout, "begun_by"); !user.empty()) state += ", begun by " + user;
   return fmt::format("{}; {} of {} servers {}{}", state, field(rollout, "switched"), field(rollout, "total"),

@@ -81,7 +81,8 @@ class cluster_query {
       const std::string obstacle = guest_.cluster()->members()->why_no_gateway;
       if (os::now() - start < limit && (obstacle.empty() || timeout_)) continue;
       if (!obstacle.empty()) return fail(errc::unavailable, "{}", obstacle);
-      return fail(errc::timed_out, "no seed has given a complete answer within {}", to_duration_text(limit));
+      return fail(errc::timed_out, "no seed has given a complete answer within {}; check --seed, or raise --timeout",
+                  to_duration_text(limit));
     }
     return answer.get();
   }

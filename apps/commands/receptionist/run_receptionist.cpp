@@ -184,7 +184,7 @@ int run(const config::run_receptionist& command) {
     const auto answer = query_cluster(*line, *std::move(properties), **log);
     if (!answer) return fail_command(answer.error());
     const bool is_written = std::fputs(answer->c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
-    return is_written ? 0 : fail_command({errc::io_error, "the answer could not be written"});
+    return is_written ? 0 : fail_command({errc::io_error, "the answer could not be written to standard output"});
   }
   const auto outcome = run_cluster_node(*properties, *line, **log);
   if (!outcome) return fail_command(outcome.error());

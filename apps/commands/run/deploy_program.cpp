@@ -194,7 +194,8 @@ result<void> report_copies(const config::deploy_program& command, const starting
   if (command.allows_down_nodes) print_held_copies(*start.grid, wanted);
   if (!tally->troubles.empty()) return fail(errc::conflict, "{}", tally->troubles.begin()->second);
   if (away.size() < wanted.copies.size() || command.allows_down_nodes) return {};
-  return fail(errc::conflict, "the change is stored, but the nodes of all copies are down or drained");
+  return fail(errc::conflict,
+              "the change is stored, but the nodes of all copies are down or drained; see `muster nodes list`");
 }
 
 /// A command that only scales leaves the stored strategy alone.

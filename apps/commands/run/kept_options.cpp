@@ -74,13 +74,16 @@ result<config::deploy_program> with_kept_options(config::deploy_program line, co
   if (!found.deployed) return line;
   const auto old = options_of(*found.deployed);
   if (const auto again = template_of(old); !again || *again != found.deployed->program) {
-    return fail(errc::invalid_argument,
-                "--keep: '{}' has settings that no option of this command gives; deploy it once with all options",
-                line.name);
+    return fail(
+        errc::invalid_argument,
+        "--keep: '{}' has settings that `muster run` cannot express; deploy it once with all options, without --keep",
+        line.name);
   }
   if (old.port != 0 && line.port != 0 && line.port != old.port) {
-    return fail(errc::invalid_argument, "--keep cannot tell where the port {} is used; give all options again",
-                old.port);
+    return fail(
+        errc::invalid_argument,
+        "--keep cannot change --port, because it cannot tell where the old port {} is used; give all options again",
+        old.port);
   }
   using options = config::deploy_program;
   for (const auto text : {&options::check, &options::grace, &options::environment_file, &options::directory,

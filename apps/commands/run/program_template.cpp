@@ -181,8 +181,8 @@ result<void> check_only_scales(const config::deploy_program& wanted) {
   const bool has_flag = wanted.restarts_failing || wanted.starts_first || wanted.stops_first || wanted.is_on_demand;
   if (texts.empty() && !has_flag && wanted.port == 0 && wanted.environment.empty() && wanted.tags.empty()) return {};
   return fail(errc::invalid_argument,
-              "only --copies, --on and the options of the update work without the program, which must follow `--`; or "
-              "add --keep");
+              "without a program, only --copies, --on and the update options are allowed; the program must follow "
+              "`--`, or add --keep to reuse the deployed one");
 }
 
 }  // namespace muster::apps

@@ -30,7 +30,9 @@ result<bool> is_deployed(const operate::api_client& grid, const std::string& nam
     if (namesake != name && in_lower_case(other) == in_lower_case(name)) namesake = other;
   }
   if (namesake.empty() || namesake == name) return !namesake.empty();
-  return fail(errc::already_exists, "there is an application '{}', and DNS ignores upper and lower case", namesake);
+  return fail(errc::already_exists,
+              "there is an application '{}' whose name differs only in case, which DNS ignores; choose another name",
+              namesake);
 }
 
 result<void> read_deployed(const operate::api_client& grid, const std::string& name, grid_survey& found) {

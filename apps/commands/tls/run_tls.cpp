@@ -15,7 +15,7 @@ int run(const config::make_authority& command) {
     return 1;
   }
   const auto text = fmt::format(
-      "Made an authority in '{0}'. Keep {1} secret; no machine of the grid needs it.\n"
+      "Created a certificate authority (CA) in '{0}'. Keep {1} secret; no machine of the grid needs it.\n"
       "Next, for each machine: muster tls certificate NAME --ca {0} [--server] --host ADDRESS\n",
       folder.string(), os::authority_key_file);
   print_result(command.writes_json, {{"folder", api::to_json_text(command.folder)}, {"days", command.days}}, text);
@@ -36,9 +36,9 @@ int run(const config::make_certificate& command) {
     return 1;
   }
   const auto text =
-      fmt::format("Made the folder '{}' for the {} '{}', valid until {} for {}.{}\n", order.folder.string(),
-                  to_string(order.identity.role), command.name, issued->last_day, fmt::join(issued->hosts, ", "),
-                  command.forbids_programs ? " It runs no programs." : "");
+      fmt::format("Created the certificate directory '{}' for the {} '{}', valid until {} for {}.{}\n",
+                  order.folder.string(), to_string(order.identity.role), command.name, issued->last_day,
+                  fmt::join(issued->hosts, ", "), command.forbids_programs ? " It runs no programs." : "");
   print_result(command.writes_json,
                {{"folder", api::to_json_text(order.folder.string())},
                 {"name", api::to_json_text(command.name)},

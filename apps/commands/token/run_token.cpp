@@ -14,7 +14,7 @@ void explain_new_token(const config::make_token& command) {
   fmt::print(stderr, "# Made a new token named '{}', with the right '{}'. {}\n", command.name, command.right,
              command.file.empty() ? "No grid knows it yet." : "Its hash is now in the file.");
   if (!command.suggestion.empty()) {
-    fmt::print(stderr, "# '{}' is no verb; {}\n", command.name, command.suggestion);
+    fmt::print(stderr, "# '{}' is not a verb; {}\n", command.name, command.suggestion);
   } else if (command.file.empty()) {
     fmt::print(stderr, "# For a token in the grid's database, use `muster token create {}`.\n", command.name);
   }

@@ -63,7 +63,7 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
           {rollout.begun_by && ` · begun by ${rollout.begun_by}`}
           <progress value={rollout.switched} max={rollout.total} />
         </label>
-        <Failure sentence={rollout.failure ? `Going back: ${rollout.failure}` : undefined} />
+        <Failure sentence={rollout.failure ? `Rolling back: ${rollout.failure}` : undefined} />
         <Failure sentence={rollout.waiting ? `Waiting: ${rollout.waiting}` : undefined} />
         <Tiles
           servers={[...servers.values()].filter((one) => one.application === name)}

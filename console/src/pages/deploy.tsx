@@ -57,7 +57,7 @@ function DeployAction({ change: { name, servers, outcome }, body }: { change: Ch
         <label>
           Changed servers that run
           <select name="policy">
-            <option value="rolling=true">Restart one at a time; go back if one fails</option>
+            <option value="rolling=true">Restart one at a time; roll back if one fails</option>
             <option value="">Restart only where needed, all at once</option>
             <option value="restart=true">Restart all at once</option>
             <option value="restart=false">Restart none; refuse if that is needed</option>

@@ -111,7 +111,7 @@ export function Replicas(): ReactElement {
         key={name}
         verb={`Forget ${name}`}
         subject="for good"
-        warning="The master stops missing this slave. It can still join again."
+        warning="The master stops reporting this slave as missing. It can still join again."
         run={() => remove(path`replicas/${name}`)}
       />
     ));

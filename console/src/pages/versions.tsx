@@ -34,7 +34,7 @@ function RollbackCard({ application, version }: { application: Application; vers
       >
         <label className="row">
           <input type="checkbox" name="down" value="true" />
-          Go on although a node is down, or the last instance of a service must restart
+          Continue even if a node is down, or the last instance of a service must restart
         </label>
       </Action>
     </span>
@@ -42,7 +42,7 @@ function RollbackCard({ application, version }: { application: Application; vers
   return (
     <Card title={`Back to version ${version}`} aside={controls}>
       <Failure sentence={failure} />
-      {answer?.outcome === "unchanged" && <p className="toolbar muted">The application is as in this version.</p>}
+      {answer?.outcome === "unchanged" && <p className="toolbar muted">The application already matches this version.</p>}
       {answer?.outcome === "updated" && <Difference change={answer} hidesValues={!showsValues} />}
     </Card>
   );

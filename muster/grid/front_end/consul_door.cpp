@@ -105,8 +105,8 @@ result<bool> consul_door::wake_service(const consul::query& asked, instant arriv
   if (sleepers.empty()) return true;
   if (woken_.insert(wanted).second) backend_.start_service(wanted);
   if (strand_.now() < arrival + asked.wait) return false;
-  return fail(errc::unavailable, "no instance of '{}' passes yet; the first, '{}', does not because {}", wanted.service,
-              sleepers.front()->id(), sleepers.front()->verdict.reason);
+  return fail(errc::unavailable, "no instance of '{}' passes yet; instance '{}' is not ready because {}",
+              wanted.service, sleepers.front()->id(), sleepers.front()->verdict.reason);
 }
 
 instant consul_door::turn() {

@@ -125,8 +125,9 @@ void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange, const 
 void http_door::admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
                            api::right needed) {
   if (replica_.service.trust().is_refused()) {
-    return responder_of(exchange)(
-        api::to_response({errc::permission_denied, "the other servers refuse this one's certificate as revoked"}));
+    return responder_of(exchange)(api::to_response(
+        {errc::permission_denied,
+         "the other servers refuse this server's certificate as revoked; run the command on another server"}));
   }
   sender.authorization.clear();  // the root token must not leave this machine
   sender.is_root = true;
@@ -194,14 +195,17 @@ std::optional<api::principal> http_door::owner_of(const std::string& token_hash)
 }
 
 void http_door::verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done) {
-  if (!verifier_) return done(fail(errc::unavailable, "this replica checks no logins before it serves"));
+  if (!verifier_)
+    return done(fail(errc::unavailable,
+                     "this replica cannot check logins until it has finished starting; try again, or use a token"));
   // A verifier that accepts everybody counts only for local callers. Many grids have the null verifier, and an HTTP
   // port that was opened only for metrics.
   if (!verifier_->check || (verifier_->accepts_all && !is_local)) return done(false);
   verifier_->check(*login.user, login.secret, [&log = log_, done](const result<bool>& verdict) {
     if (verdict) return done(*verdict);
     log.write(event{severity::warning, "permissions_verifier_failed"}.with("message", verdict.error().message));
-    done(fail(errc::unavailable, "the permissions verifier has not answered"));
+    done(fail(errc::unavailable,
+              "the permissions verifier has not answered, so the login cannot be checked; see the replica's log"));
   });
 }
 

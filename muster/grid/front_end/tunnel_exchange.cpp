@@ -18,7 +18,8 @@ class tunnel_exchange final : public os::http_exchange {
 
   ~tunnel_exchange() override {
     if (has_responded_) return;
-    auto refusal = api::to_response({errc::unavailable, "the replica has dropped this request"});
+    auto refusal = api::to_response(
+        {errc::unavailable, "the replica has dropped this request without an answer; see `muster status`"});
     call_.answer({.status = 503, .content_type = "application/json", .body = std::move(refusal.body)});
   }
 

@@ -66,7 +66,8 @@ result<void> check_host(std::string_view header, const host_rules& rules) {
       std::ranges::count(rules.names, name, in_lower_case) != 0) {
     return {};
   }
-  return fail(errc::permission_denied, "this server is not named '{}'; add the name to {}, or send a token", name,
+  return fail(errc::permission_denied,
+              "this server is not named '{}' (the request's Host header); add the name to {}, or send a token", name,
               rules.property);
 }
 

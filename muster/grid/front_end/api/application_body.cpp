@@ -66,8 +66,8 @@ result<carried_files> unpack_body(std::string_view body, xml::options& options) 
   for (const auto& member : parsed.as_object()) {
     if (read_body_member(member.key(), member.value(), files, options)) continue;
     return fail(errc::invalid_argument,
-                "the body may have only 'files' and 'variables' (objects of texts), 'main' (a text) and 'targets' (an "
-                "array of texts)");
+                "the body may have only 'files' and 'variables' (objects of strings), 'main' (a string) and 'targets' "
+                "(an array of strings)");
   }
   if (files.main.empty() && files.texts.size() == 1) files.main = files.texts.begin()->first;
   if (files.main.empty()) return fail(errc::invalid_argument, "'main' must name one of the body's 'files'");
@@ -83,7 +83,8 @@ result<xml::loaded_application> read_application_body(std::string_view body, xml
     const auto found = files->texts.find(normal_path(path));
     if (found == files->texts.end()) return fail(errc::invalid_argument, "the request carries no file '{}'", path);
     if (found->second.size() > bytes_max) {
-      return fail(errc::invalid_argument, "with '{}', the files are too large", path);
+      return fail(errc::invalid_argument, "the application's files are too large: '{}' exceeds their total size limit",
+                  path);
     }
     return xml::source_file{found->first, found->second};
   };

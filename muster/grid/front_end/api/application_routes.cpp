@@ -67,7 +67,7 @@ result<registry::update_policy> common_policy_of(const call& asked, bool waits, 
                                  .stable_time = *stable_time,
                                  .allows_down_nodes = *allows_down};
   if (!policy.waits && (*allows_down || *stable_time != duration{})) {
-    return fail(errc::invalid_argument, "'stable' and 'allow-down' go only with wait=true or rolling=true");
+    return fail(errc::invalid_argument, "'stable' and 'allow-down' need wait=true or rolling=true");
   }
   policy.rollout_id = asked.parameter("rollout");
   if (rolls) policy.rolling_delay = *delay;
@@ -122,9 +122,10 @@ result<registry::update_policy> policy_of(const call& asked) {
     if (!*flag) return fail(flag->error());
   }
   if (asked.target.parameters.contains(*rolls ? "restart" : "delay")) {
-    return fail(errc::invalid_argument, "'delay' goes only with rolling=true, and 'restart' only without it");
+    return fail(errc::invalid_argument,
+                "'delay' needs rolling=true, and 'restart' cannot be combined with rolling=true");
   }
-  if (*rolls && *is_forced) return fail(errc::invalid_argument, "'force' goes only without rolling=true");
+  if (*rolls && *is_forced) return fail(errc::invalid_argument, "'force' cannot be combined with rolling=true");
   return common_policy_of(asked, *waits, *rolls).map([&](registry::update_policy policy) {
     policy.spares_rollout = !*is_forced;
     if (asked.target.parameters.contains("restart")) {

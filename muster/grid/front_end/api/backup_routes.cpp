@@ -53,7 +53,9 @@ void begin_backup(const call& asked) {
 void read_backup(const call& asked) {
   const auto found = asked.replica.backups->find(asked.name);
   if (found == asked.replica.backups->end()) {
-    return asked.refuse({errc::not_found, "another replica answers now, or too many backups run at once; try again"});
+    return asked.refuse(
+        {errc::not_found,
+         "the backup was interrupted, because another replica answers now or too many backups run at once; try again"});
   }
   found->second.used_at = asked.replica.strand.now();
   asked.answer(json::object{{"rows", bytes_to_base64(found->second.rows.next(backup_part_bytes))}});

@@ -78,8 +78,9 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
         outcome ? done({}) : done(registry::refuse(outcome.error()));
       });
     }
-    done(registry::refuse(
-        {errc::conflict, "a change of services depends on its caller's address, so that caller must repeat it"}));
+    done(registry::refuse({errc::conflict,
+                           "this change to a service cannot be reapplied, because it depends on its caller's address; "
+                           "that caller must repeat it"}));
   };
   std::visit(
       overloaded{

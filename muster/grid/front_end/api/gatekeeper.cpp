@@ -89,7 +89,11 @@ response gatekeeper::count_failure(const std::string& address) {
   const auto now = ports_.strand.now();
   if (now - std::exchange(from.last_failure, now) > failure_memory) from.failures = 0;
   if (++from.failures == failures_without_delay) {
-    ports_.log.write(event{severity::warning, "logins_slowed"}.with("address", address));
+    ports_.log.write(event{severity::warning, "logins_slowed"}
+                         .with("address", address)
+                         .with("message",
+                               "several logins from this address have failed, so further attempts are throttled; look "
+                               "for a client with a wrong password or a revoked token"));
   }
   return to_response({errc::permission_denied, "the login or the token is not accepted"}, status_unauthorized);
 }

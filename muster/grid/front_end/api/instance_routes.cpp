@@ -61,7 +61,7 @@ result<catalog::registration> read_registration(const parameters& asked) {
                                 .tags = asked.target.values_of("tag")}};
   for (const auto& pair : asked.target.values_of("meta")) {
     const auto equals = pair.find('=');
-    if (equals == pair.npos) return fail(errc::invalid_argument, "metadata has the form KEY=VALUE");
+    if (equals == pair.npos) return fail(errc::invalid_argument, "metadata must have the form KEY=VALUE");
     record.instance.meta[pair.substr(0, equals)] = pair.substr(equals + 1);
   }
   if (const auto read = read_check(asked, record); !read) return fail(read.error());
@@ -99,8 +99,9 @@ result<void> check_is_in_database(const call& asked) {
     for (const auto& entry : service.value.instances) {
       const auto& one = entry.value;
       if (!one.host || one.source != services::source::registered || one.id() != asked.name) continue;
-      return fail(errc::conflict, "'{}' belongs to node '{}'; {}", asked.name, one.host->name,
-                  one.host->role == catalog::host_role::external ? "use /v1/catalog/" : "ask the agent there");
+      return fail(
+          errc::conflict, "'{}' belongs to node '{}'; {}", asked.name, one.host->name,
+          one.host->role == catalog::host_role::external ? "use /v1/catalog/" : "send the request to the agent there");
     }
   }
   return {};

@@ -52,7 +52,9 @@ constexpr route_needs or_root(route_needs needs) {
 constexpr std::string_view place_parameter = "at";
 
 void list_routes(const call& asked);
-void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "only HTTP carries the stream"}); }
+void refuse_stream(const call& asked) {
+  asked.refuse({errc::invalid_argument, "/api/v1/stream is available only over HTTP"});
+}
 
 /// docs/reference/openapi.yaml describes them.
 constexpr auto routes = std::to_array<route>({

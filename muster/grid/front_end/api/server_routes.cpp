@@ -273,7 +273,8 @@ void read_server_log(const call& asked) {
   if (read.log == "stdout") read.kind = node_protocol::file_kind::standard_output;
   if (read.log == "stderr") read.kind = node_protocol::file_kind::standard_error;
   if (!read.from && !asked.parameter("cursor").empty()) {
-    return asked.refuse({errc::invalid_argument, "the cursor is not from an earlier answer"});
+    return asked.refuse(
+        {errc::invalid_argument, "the cursor is not valid; use one from an earlier answer, or omit it"});
   }
   read_log(asked, read);
 }

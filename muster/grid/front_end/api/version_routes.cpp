@@ -51,7 +51,7 @@ result<std::uint64_t> chosen_version(const call& asked, const catalog::applicati
   if (asked.target.parameters.contains("version")) {
     const auto number = config::parse_integer(asked.parameter("version"));
     if (number && *number > 0) return static_cast<std::uint64_t>(*number);
-    return fail(errc::invalid_argument, "a version is a number, as `muster app history` shows it");
+    return fail(errc::invalid_argument, "the version must be a number from `muster app history`");
   }
   const auto versions = catalog::versions_of(stored);
   if (versions.size() > 1) return versions[versions.size() - 2].number;
@@ -101,7 +101,7 @@ void roll_back(const call& asked) {
   const auto planned = policy ? plan_rollback(asked) : fail(policy.error());
   if (!planned) return asked.refuse(planned.error());
   if (const auto lost = planned->deleted_data(); !lost.empty() && !*is_forced) {
-    return asked.refuse({errc::conflict, fmt::format("going back to version {} deletes the data of {}; add --force",
+    return asked.refuse({errc::conflict, fmt::format("rolling back to version {} deletes the data of {}; add --force",
                                                      planned->version, registry::join_truncated(lost, ", "))});
   }
   // The parameters apply to this rollback only, so the application keeps its strategy.

@@ -28,7 +28,7 @@ std::vector<std::string> read_command(field_reader& in, sender from) {
   in.read("Args", command);
   if (command.empty()) in.read("ScriptArgs", command);
   in.require(command.empty() || from == sender::file, "a check that runs a script",
-             "defined in a file of the agent's folder, and not over HTTP");
+             "defined in a file of the agent's --services directory, and not over HTTP");
   return command;
 }
 
@@ -125,7 +125,8 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
   }
   if (!in.require(defaults.size() == 1, "exactly one of Ports", "the Default")) return;
   // An answer has both fields, and a client may send it back.
-  in.require(instance.port == 0 || instance.port == defaults.front(), "Port", "left out beside Ports");
+  in.require(instance.port == 0 || instance.port == defaults.front(), "Port",
+             "omitted, or equal to the default port in Ports");
   instance.port = defaults.front();
   set_ports(instance, ports);
 }
@@ -202,7 +203,10 @@ auto read_body(std::string_view body, const Read& read) {
 
 result<void> check_datacenter(std::string_view wanted, std::string_view own) {
   if (wanted.empty() || in_lower_case(wanted) == own) return {};
-  return fail(errc::not_found, "the only datacenter is '{}'; a property Services.Datacenter names it", own);
+  return fail(errc::not_found,
+              "the only datacenter is '{}'; Muster.Agent.Services.Datacenter or Muster.Registry.Services.Datacenter "
+              "sets its name",
+              own);
 }
 
 result<catalog::registration> read_service_body(std::string_view body) {

@@ -53,7 +53,8 @@ class dns_dispatcher {
     const auto postpone = [&]() -> dns_server::late_reply {
       if (waits) return {};
       if (waiting_.size() >= waiting_max_) {
-        log_.write(fmt::format("{} queries wait for their services, so further ones fail", waiting_max_));
+        log_.write(fmt::format(
+            "{} DNS queries are waiting for their services, which is the limit, so further ones fail", waiting_max_));
         return {};
       }
       waits = true;
