@@ -160,10 +160,11 @@ result<api::response> agent_client::send(const api::request& asked) const {
     const auto& [code, reason] = answer.error();
     if (code == errc::outcome_unknown) std::stop_source{silence_}.request_stop();
     if (code == errc::invalid_argument) return fail(code, "cannot call the agent at {}: {}", url_, reason);
-    if (code != errc::unavailable) return fail(code, "the agent at {} has not answered: {}", url_, reason);
-    if (reason.find("certificate") != std::string::npos) {
-      return fail(code, "the agent at {} is not trusted ({}); set MUSTER_CACERT to the grid's ca.pem", url_, reason);
+    if (code == errc::permission_denied) {
+      return fail(errc::unavailable, "the agent at {} is not trusted ({}); set MUSTER_CACERT to the grid's ca.pem",
+                  url_, reason);
     }
+    if (code != errc::unavailable) return fail(code, "the agent at {} has not answered: {}", url_, reason);
     return fail(code,
                 "no agent answers at {} ({}); start this machine's agent, or `muster agent --dev` for a trial, or give "
                 "--agent or --locator",

@@ -55,11 +55,8 @@ result<ice::admin_client> registry_login::log_in() {
   if (!communicator_->getDefaultLocator()) {
     return fail(errc::invalid_argument, "no registry is specified; give --locator or the property Ice.Default.Locator");
   }
-  auto client = ice::admin_client::log_in(communicator_.communicator(), purpose_);
-  if (!client && client.error().code == errc::permission_denied && lacks_login &&
-      client.error().message.find("TLS") == std::string::npos)
-    return needs_admin;
-  return client;
+  return ice::admin_client::log_in(communicator_.communicator(), purpose_, ice::admin_client::location::remote,
+                                   lacks_login ? std::optional{needs_admin.value()} : std::nullopt);
 }
 
 const result<grid_address>& registry_login::address() {

@@ -34,7 +34,8 @@ errc code_of_refusal(const json::value& body) {
   for (const errc code : {errc::outcome_unknown, errc::already_exists}) {
     if (field(body, "code") == to_string(code)) return code;
   }
-  // The route's released code for this is `conflict`, as for every other obstacle to a bootstrap.
+  if (field(body, "reason") == api::already_bootstrapped) return errc::already_exists;
+  // Release 0.7.0 sends no reason, and has the code `conflict` for every obstacle to a bootstrap.
   return field(body, "error").starts_with("the grid is already bootstrapped") ? errc::already_exists : errc::conflict;
 }
 
@@ -73,11 +74,26 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use, 
 
 result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
                                      const pairs& parameters, std::string body) const {
-  if (agent_ != nullptr) {
-    return call_route(std::bind_front(&agent_client::call, agent_), method, path, parameters, std::move(body));
-  }
+  return call_route(std::bind_front(&api_client::send, this), method, path, parameters, std::move(body));
+}
+
+result<json::value> api_client::find(std::initializer_list<std::string_view> path) const {
+  const auto send_or_null = [this](const api::request& asked) {
+    auto answer = send(asked);
+    json::error_code ignored;
+    if (answer && answer->status == 404 &&
+        field(json::parse(answer->body, ignored), "code") == to_string(errc::not_found)) {
+      *answer = api::response{.body = "null"};
+    }
+    return answer;
+  };
+  return call_route(send_or_null, "GET", path);
+}
+
+result<api::response> api_client::send(const api::request& asked) const {
+  if (agent_ != nullptr) return agent_->call(asked);
   if (!*session_) return fail(session_->error());
-  return call_route(std::bind_front(&ice::admin_client::call, &**session_), method, path, parameters, std::move(body));
+  return (*session_)->call(asked);
 }
 
 result<std::string> send_change(const agent_client& agent, const catalog::change& change, const pairs& parameters) {

@@ -27,12 +27,16 @@ class api_client {
   /// if the replica has refused; any other means that the session is of no further use.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
                                          const pairs& parameters = {}, std::string body = {}) const;
+  /// Reads one item like `call`, but returns null if the replica answers with the code `not_found`.
+  [[nodiscard]] result<json::value> find(std::initializer_list<std::string_view> path) const;
   /// Whether `at=master` works: the calls go to an agent, the user has named no replica, and the master supports it.
   [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
   /// Whether the user has chosen the replica that answers.
   [[nodiscard]] bool names_replica() const { return names_replica_; }
 
  private:
+  [[nodiscard]] result<api::response> send(const api::request& asked) const;
+
   registry_login login_;
   bool names_replica_{false};
   bool can_pass_to_master_{false};

@@ -15,12 +15,11 @@ namespace {
 
 /// All services, or the instances of one. A service that does not exist yet has none.
 result<json::array> watched_items(const command_line& line, const api_client& registry) {
-  const auto answer =
-      line.name.empty() ? registry.call("GET", {"services"}) : registry.call("GET", {"services", line.name});
-  if (answer && !line.name.empty()) return answer->at("instances").as_array();
-  if (answer) return check_not_stale(answer->as_array()).map([&] { return answer->as_array(); });
-  if (answer.error().message.starts_with("there is no service")) return json::array{};
-  return fail(answer.error());
+  const auto answer = line.name.empty() ? registry.call("GET", {"services"}) : registry.find({"services", line.name});
+  if (!answer) return fail(answer.error());
+  if (answer->is_null()) return json::array{};
+  if (!line.name.empty()) return answer->at("instances").as_array();
+  return check_not_stale(answer->as_array()).map([&] { return answer->as_array(); });
 }
 
 /// Maps each service's name, or each instance's id, to a description of its health.

@@ -42,6 +42,13 @@ response to_response(const error& cause, unsigned status) {
           serialize_json(json::object{{"error", text(cause.message)}, {"code", to_string(cause.code)}})};
 }
 
+response bootstrap_refusal(const error& cause) {
+  if (cause.code != errc::already_exists) return to_response(cause);
+  const json::object body{
+      {"error", text(cause.message)}, {"code", to_string(errc::conflict)}, {"reason", already_bootstrapped}};
+  return {status_of(errc::conflict), serialize_json(body)};
+}
+
 void call::refuse(const error& cause) const { done(to_response(cause)); }
 
 registry::admin_answer<void> call::then(void (*describe)(const call&)) const {

@@ -42,6 +42,9 @@ struct call {
   [[nodiscard]] registry::admin_answer<void> then(void (*describe)(const call&)) const;
 };
 
+/// Like `to_response`, but reports `already_exists` as the released code `conflict`, with `already_bootstrapped`.
+[[nodiscard]] response bootstrap_refusal(const error& cause);
+
 /// Bytes that are not UTF-8 are escaped.
 [[nodiscard]] json::string text(std::string_view value);
 [[nodiscard]] json::value text_or_null(std::string_view value);

@@ -22,6 +22,9 @@ struct response {
   std::string body;      ///< on failure `{"error": SENTENCE, "code": CODE}`
 };
 
+/// The member `reason` of the error for a second bootstrap. Its `code` is `conflict`, as for any other obstacle.
+inline constexpr const char* already_bootstrapped = "already_bootstrapped";
+
 /// The limit of `/api/v1/changes/batch`.
 inline constexpr std::size_t batch_changes_max = 500;
 
