@@ -5,6 +5,7 @@
 
 #include "muster/base/format.hpp"
 #include "muster/base/json_output.hpp"
+#include "muster/grid/catalog/descriptor/copies.hpp"
 
 namespace muster::apps::app {
 namespace {
@@ -12,9 +13,11 @@ namespace {
 namespace json = boost::json;
 
 /// Quotes a string only if it is empty, begins or ends with a space, or contains a control character.
+/// The stored marker of `muster run` is replaced by its meaning.
 std::string value_text(const json::value& value) {
   if (!value.is_string()) return serialize_json(value);
   const std::string_view text = value.get_string();
+  if (text == descriptor::run_description) return "(managed by `muster run`)";
   const bool is_plain = !text.empty() && !text.starts_with(' ') && !text.ends_with(' ') && !has_control_character(text);
   return is_plain ? std::string{text} : serialize_json(value);
 }

@@ -6,6 +6,8 @@ import { Card, Facts } from "../parts/layout";
 import { count, Tags } from "../parts/text";
 
 const shownMax = 200;
+/** The stored description that marks an application of `muster run`; see `run_description` in copies.hpp. */
+const runMarker = "Made by muster run. Without this description, that leaves it alone.";
 
 /** The lines around the `FILE:LINE:` with which an error begins. */
 export function Excerpt({ files, sentence }: { files: XmlFiles; sentence: string }): ReactElement | null {
@@ -38,6 +40,7 @@ interface DifferenceProps {
 export function Difference({ change: { servers, changes }, hidesValues }: DifferenceProps): ReactElement {
   const textOf = (value: unknown): string => {
     if (hidesValues) return "(hidden)";
+    if (value === runMarker) return "(managed by `muster run`)";
     return typeof value === "string" ? value : JSON.stringify(value, null, 2);
   };
   const list = (ids: string[]): ReactNode =>
