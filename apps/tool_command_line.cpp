@@ -34,7 +34,7 @@ void declare_help(verb_parser& verb, std::vector<std::string>& words) {
 }
 
 void declare_muster(verb_parser& muster) {
-  muster.description("Run programs on your machines, and let them find each other by name.");
+  muster.description("Muster is a service registry: it runs programs and lets them find each other.");
   muster.manual = {
       .usage = {"COMMAND [ARGUMENTS]"},
       .sections =

@@ -93,6 +93,10 @@ TEST(command_tree, the_reference_is_up_to_date) {
   EXPECT_TRUE(text.str() == generated) << "run this test with MUSTER_REWRITE_EXPECTED=1 to rewrite " << path;
 }
 
+TEST(command_tree, the_help_first_says_what_muster_is) {
+  EXPECT_TRUE(outcome_of("muster --help").starts_with("Muster is a service registry"));
+}
+
 TEST(command_tree, each_command_has_one_help_that_fits_80_columns) {
   for (const auto& page : command_pages()) {
     const std::string help = help_text(page);
