@@ -23,14 +23,14 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
           node.programs.default_user};
 }
 
-agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
+agent_runtime::agent_front_end::replica_front_end front_end_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
-  return {std::bind_front(&front_end::http_door::take_screened, &collocated->door()),
+  return {std::bind_front(&front_end::http_front_end::take_screened, &collocated->http_front_end()),
           std::bind_front(&registry_process::has_lost_database, collocated),
           std::bind_front(&registry_process::knows_services, collocated),
           std::bind_front(&registry_process::is_empty, collocated),
-          std::bind_front(&front_end::http_door::is_from_root, &collocated->door()),
-          collocated->door().first_token_file()};
+          std::bind_front(&front_end::http_front_end::is_from_root, &collocated->http_front_end()),
+          collocated->http_front_end().first_token_file()};
 }
 
 }  // namespace
@@ -46,11 +46,12 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
               {log, std::bind_front(&node_driver::send_for_agent, &node),
                std::bind_front(&node_driver::close_for_agent, &node),
                [this] {
-                 door_.wake();
+                 front_end_.wake();
                  resolver_.wake();
                },
                node.process_tools(), std::bind_front(&node_driver::database, &node)}},
-      door_{driver_, name_, settings_, door_of(collocated), std::bind_front(&agent_process::metrics_page, this)},
+      front_end_{driver_, name_, settings_, front_end_of(collocated),
+                 std::bind_front(&agent_process::metrics_page, this)},
       resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
 
 agent_process::~agent_process() {
@@ -94,7 +95,7 @@ os::passed_sockets agent_process::hand_over() {
   os::passed_sockets sockets;
   http_->begin_hand_over();
   if (https_) https_->begin_hand_over();
-  door_.stop_blocking();
+  front_end_.stop_blocking();
   const auto http_deadline = deadline();
   http_->finish_hand_over(http_deadline, sockets);
   if (https_) https_->finish_hand_over(http_deadline, sockets);
@@ -114,13 +115,14 @@ result<std::unique_ptr<os::http_server>> agent_process::start_http(const config:
     return answer;
   });
   const auto* property = wanted.uses_tls ? "Muster.Agent.Https.Endpoint" : "Muster.Agent.Http.Endpoint";
-  return os::http_server::start(
-      {.host = wanted.host,
-       .port = wanted.port,
-       .certificate = certificate,
-       .inherited = &inherited_,
-       .log = os::full_port_log{property, &log_}},
-      std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) { door_.take(exchange, uses_tls); });
+  return os::http_server::start({.host = wanted.host,
+                                 .port = wanted.port,
+                                 .certificate = certificate,
+                                 .inherited = &inherited_,
+                                 .log = os::full_port_log{property, &log_}},
+                                std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) {
+                                  front_end_.take(exchange, uses_tls);
+                                });
 }
 
 result<void> agent_process::start_https(const config::property_map& properties,

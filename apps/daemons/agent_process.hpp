@@ -49,8 +49,8 @@ class agent_process {
   os::passed_sockets inherited_;  ///< only during `open`
   agent_runtime::agent_driver driver_;
   std::optional<agent_runtime::machine_watch> machine_;
-  agent_runtime::agent_door door_;
-  dns::dns_door resolver_;
+  agent_runtime::agent_front_end front_end_;
+  dns::dns_front_end resolver_;
   std::unique_ptr<os::http_server> http_;
   std::unique_ptr<os::http_server> https_;
   std::optional<net::tls_files> https_files_;  ///< renews the certificate of `https_`

@@ -277,16 +277,16 @@ void replica_core::open_administration() {
                                                  .wall_clock_ms = os::wall_clock_ms,
                                                  .make_uuid = [] { return Ice::generateUUID(); },
                                                  .read_templates = read_default_templates});
-  http_door_.emplace(std::bind_front(&replica_core::backend_on, this),
-                     std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
-  peers_->offer_routes(std::bind_front(&front_end::http_door::take_forwarded, &*http_door_));
-  service_->agents().offer_routes(std::bind_front(&front_end::http_door::take_from_tunnel, &*http_door_));
+  http_front_end_.emplace(std::bind_front(&replica_core::backend_on, this),
+                          std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
+  peers_->offer_routes(std::bind_front(&front_end::http_front_end::take_forwarded, &*http_front_end_));
+  service_->agents().offer_routes(std::bind_front(&front_end::http_front_end::take_from_tunnel, &*http_front_end_));
 }
 
-api::backend replica_core::backend_on(executor& door) const {
+api::backend replica_core::backend_on(executor& strand) const {
   return {settings_,
           *service_,
-          door,
+          strand,
           administration_,
           os::wall_clock_ms,
           std::bind_front(audit::read_event_page, storage_.directory.path()),
@@ -303,7 +303,7 @@ result<void> replica_core::add_servants(const ice::servant_context& adapters) {
   passwords.locator = adapters.locator;
   const auto verifiers = ice::make_verifiers(setup_.communicator, settings_, passwords);
   if (!verifiers) return fail(verifiers.error());
-  http_door_->set_verifier(to_password_verifier(verifiers->admin));
+  http_front_end_->set_verifier(to_password_verifier(verifiers->admin));
   const auto sessions = ice::add_administration(adapters, administration_, *verifiers);
   setup_.facade->attach(sessions);
   const auto replica = backend_on(routes_);
@@ -323,10 +323,11 @@ result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
       return fail(errc::unavailable, "this replica is still waiting for its nodes to report their services; try again");
     return std::shared_ptr<const services::view>{state, &state->services};
   };
-  dns_door_.emplace(settings_.services,
-                    dns::dns_door::ports{view_for, std::bind_front(&registry::service::start_service, service_.get()),
-                                         [this] { return service_->current()->is_outdated; }});
-  return dns_door_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
+  dns_front_end_.emplace(
+      settings_.services,
+      dns::dns_front_end::ports{view_for, std::bind_front(&registry::service::start_service, service_.get()),
+                                [this] { return service_->current()->is_outdated; }});
+  return dns_front_end_->listen(settings_.services.dns, os::full_port_log{"Muster.Registry.Dns.Endpoint", &log_});
 }
 
 void replica_core::start() {
@@ -355,8 +356,8 @@ void replica_core::attach_gateway(gateway::view_sink sink) {
 }
 
 void replica_core::announce_services() {
-  if (settings_.http || settings_.services.accepts_agents) http_door_->wake();
-  if (dns_door_) dns_door_->wake();
+  if (settings_.http || settings_.services.accepts_agents) http_front_end_->wake();
+  if (dns_front_end_) dns_front_end_->wake();
   if (const auto state = service_->current(); to_gateway_ && state->knows_services) to_gateway_(state->services);
 }
 
@@ -376,7 +377,7 @@ void replica_core::pass_role_on() {
 }
 
 replica_core::~replica_core() {
-  if (dns_door_) dns_door_->stop();
+  if (dns_front_end_) dns_front_end_->stop();
   routes_.stop();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
   // waiting client, whose connection is about to close too.
@@ -400,7 +401,7 @@ result<void> replica_front_ends::open(os::http_routes pages) {
     if (!server) return fail(server.error().code, "Muster.Registry.Dns.Endpoint: {}", server.error().message);
     dns_ = *std::move(server);
   }
-  auto joined = cluster_door::join(setup_.properties, setup_.settings.replica_name, setup_.log);
+  auto joined = cluster_front_end::join(setup_.properties, setup_.settings.replica_name, setup_.log);
   if (!joined) return fail(joined.error());
   cluster_ = *std::move(joined);
   return {};
@@ -413,12 +414,12 @@ result<void> replica_front_ends::open_http(os::http_routes pages) {
   if (http->uses_tls && certificate == nullptr) {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded");
   }
-  auto server =
-      os::http_server::start({.host = http->host,
-                              .port = http->port,
-                              .certificate = certificate,
-                              .log = os::full_port_log{"Muster.Registry.Http.Endpoint", &setup_.log}},
-                             std::move(pages), std::bind_front(&front_end::http_door::take, &core_.http_door()));
+  auto server = os::http_server::start({.host = http->host,
+                                        .port = http->port,
+                                        .certificate = certificate,
+                                        .log = os::full_port_log{"Muster.Registry.Http.Endpoint", &setup_.log}},
+                                       std::move(pages),
+                                       std::bind_front(&front_end::http_front_end::take, &core_.http_front_end()));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   if (!https_files_) return {};

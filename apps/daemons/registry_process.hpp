@@ -7,7 +7,7 @@
 
 #include <Ice/Ice.h>
 
-#include "apps/daemons/cluster_door.hpp"
+#include "apps/daemons/cluster_front_end.hpp"
 #include "apps/daemons/daemon.hpp"
 #include "apps/daemons/daemon_certificate.hpp"
 #include "apps/daemons/inspector.hpp"
@@ -122,7 +122,7 @@ class replica_core {
   /// See `probes::address_watch::ports::publish`. Blocks until the background thread has done it.
   [[nodiscard]] catalog::encoded_proxy publish_current_addresses();
   [[nodiscard]] arbiter::port* arbiter() const { return workers_.arbiter.get(); }
-  [[nodiscard]] front_end::http_door& http_door() { return *http_door_; }
+  [[nodiscard]] front_end::http_front_end& http_front_end() { return *http_front_end_; }
   /// Call it once, before `start`. The server must end before the core.
   [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen_for_dns();
 
@@ -130,7 +130,7 @@ class replica_core {
   [[nodiscard]] registry::audit_sink make_audit_sink();
   [[nodiscard]] result<registry::trust_ports> open_trust(const own_node& node);
   void open_administration();
-  [[nodiscard]] api::backend backend_on(executor& door) const;
+  [[nodiscard]] api::backend backend_on(executor& strand) const;
   [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters);
   void announce_services();
 
@@ -143,8 +143,8 @@ class replica_core {
   os::strand routes_{{.name = "routes", .queue_max = 1024}};  ///< for the routes that sessions call
   std::optional<ice::node_listener> nodes_;
   std::shared_ptr<registry::administration> administration_;
-  std::optional<front_end::http_door> http_door_;
-  std::optional<dns::dns_door> dns_door_;
+  std::optional<front_end::http_front_end> http_front_end_;
+  std::optional<dns::dns_front_end> dns_front_end_;
   probes::service_prober prober_{settings_.services};
   gateway::view_sink to_gateway_;  ///< belongs to `strand_`
   std::shared_ptr<ice::replica_transport> peers_;
@@ -158,8 +158,8 @@ class replica_core {
 class replica_front_ends {
  public:
   replica_front_ends(replica_setup& setup, replica_core& core) : setup_{setup}, core_{core} {}
-  /// The door refuses its queued requests while the HTTP server can still send the answers.
-  ~replica_front_ends() { core_.http_door().stop(); }
+  /// The front end refuses its queued requests while the HTTP server can still send the answers.
+  ~replica_front_ends() { core_.http_front_end().stop(); }
 
   [[nodiscard]] result<void> open(os::http_routes pages);
   /// Call it after the core has started.
@@ -171,7 +171,7 @@ class replica_front_ends {
 
   replica_setup& setup_;
   replica_core& core_;
-  std::unique_ptr<cluster_door> cluster_;  ///< leaving may take a while, so the ports close first
+  std::unique_ptr<cluster_front_end> cluster_;  ///< leaving may take a while, so the ports close first
   std::unique_ptr<os::dns_server> dns_;
   std::unique_ptr<os::http_server> http_;
   std::unique_ptr<net::tls_files> https_files_{std::move(setup_.https_files)};  ///< renews the certificate of `http_`
@@ -215,7 +215,7 @@ class registry_process final : public daemon_process {
   /// For an agent in this process. Call them after `open`.
   [[nodiscard]] os::http_routes pages();
   [[nodiscard]] std::string metrics_text();
-  [[nodiscard]] front_end::http_door& door() { return core_->http_door(); }
+  [[nodiscard]] front_end::http_front_end& http_front_end() { return core_->http_front_end(); }
 
  private:
   [[nodiscard]] result<void> open_storage();

@@ -12,7 +12,7 @@ namespace {
 enum class sent_from : std::uint8_t { loopback, proxy, elsewhere };
 
 struct admission_case {
-  api::door_kind door;
+  api::front_end_kind kind;
   sent_from place;
   std::map<std::string, std::string, std::less<>> headers;
   api::right needed;
@@ -35,7 +35,7 @@ std::string outcome_of(const admission_case& row) {
                            row.place != sent_from::elsewhere};
   if (row.place == sent_from::proxy) request.headers["x-forwarded-for"] = "192.0.2.77";
   request.headers.try_emplace("host", "grid.example.org:8500");
-  const api::admission_rules rules{row.door, row.anonymous, {{"grid.example.org"}, "consul", "Hosts"}};
+  const api::admission_rules rules{row.kind, row.anonymous, {{"grid.example.org"}, "consul", "Hosts"}};
   const auto sender = sender_of(request, rules, /*uses_tls=*/false);
   if (!sender) return std::to_string(api::to_response(sender.error()).status);
   const auto [user, unknown] = api::judge(rules, *sender, row.needed, find_test_token);
@@ -44,7 +44,7 @@ std::string outcome_of(const admission_case& row) {
 }
 
 TEST(admission, follows_one_table_at_replicas_and_agents) {
-  using enum api::door_kind;
+  using enum api::front_end_kind;
   using enum api::right;
   using enum sent_from;
   using header = std::pair<const std::string, std::string>;

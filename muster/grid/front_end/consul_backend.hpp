@@ -9,7 +9,7 @@
 
 namespace muster::front_end {
 
-/// A replica or an agent, as the `consul_door` sees it. No function blocks, and any thread may call a responder.
+/// A replica or an agent, as the `consul_front_end` sees it. No function blocks, and any thread may call a responder.
 class consul_backend {
  public:
   struct freshness {
@@ -38,7 +38,7 @@ class consul_backend {
   /// Carries out a request of Muster's own interface that is for the master. `sender` is an administrator.
   virtual void administer(const api::credentials& sender, const std::string& user, api::request asked,
                           const api::responder& done) = 0;
-  /// The request may be lost, so the door repeats it while a caller waits.
+  /// The request may be lost, so the front end repeats it while a caller waits.
   virtual void start_service(const services::wake_request& wanted) = 0;
 
   /// Carries out `wanted`, which `asked` has been parsed into. Any thread may call it.

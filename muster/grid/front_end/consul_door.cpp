@@ -26,7 +26,7 @@ os::http_response to_http(const consul::query_table::answer& answer, const consu
 
 }  // namespace
 
-api::responder consul_door::responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
+api::responder consul_front_end::responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
   return [exchange](api::response answer) {
     auto plain = consul::as_plain_text(std::move(answer));
     const bool is_json = plain.status == 200 && !plain.body.empty();
@@ -37,7 +37,7 @@ api::responder consul_door::responder_of(const std::shared_ptr<os::http_exchange
   };
 }
 
-void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender) {
+void consul_front_end::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender) {
   const auto& request = exchange->request();
   auto routed = consul::route({request.method, request.target}, self_.datacenter);
   if (!routed) return responder_of(exchange)(routed.error());
@@ -51,8 +51,8 @@ void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::
                  });
 }
 
-void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-                        const std::string& user, consul::routed_request routed) {
+void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                             const std::string& user, consul::routed_request routed) {
   if (routed.is_reload) return backend_.reload(responder_of(exchange));
   if (!routed.node_to_forget.empty()) {
     return backend_.administer(sender, user, {"DELETE", "/api/v1/nodes/" + api::percent_encode(routed.node_to_forget)},
@@ -80,7 +80,7 @@ void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, cons
   });
 }
 
-void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival) {
+void consul_front_end::read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival) {
   auto is_ready = backend_.can_answer(asked);
   if (asked.wakes && is_ready.value_or(false)) is_ready = wake_service(asked, arrival);
   if (!is_ready) return responder_of(exchange)(consul::refusal_of(is_ready.error()));
@@ -98,7 +98,7 @@ void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, consu
   if (waits) exchange->watch_client();
 }
 
-result<bool> consul_door::wake_service(const consul::query& asked, instant arrival) {
+result<bool> consul_front_end::wake_service(const consul::query& asked, instant arrival) {
   const auto state = backend_.current();
   const services::wake_request wanted{asked.wanted.name, asked.wanted.tags};
   const auto sleepers = sleepers_for(wanted, state->services);
@@ -109,7 +109,7 @@ result<bool> consul_door::wake_service(const consul::query& asked, instant arriv
               wanted.service, sleepers.front()->id(), sleepers.front()->verdict.reason);
 }
 
-instant consul_door::turn() {
+instant consul_front_end::turn() {
   const auto now = strand_.now();
   if (auto state = backend_.current(); !held_.empty() && (state != held_for_ || now >= retry_at_)) {
     held_for_ = std::move(state);

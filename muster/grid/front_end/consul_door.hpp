@@ -12,10 +12,10 @@
 
 namespace muster::front_end {
 
-/// Serves Consul's clients, at a replica or at an agent. It runs on the strand of the door that owns it.
-class consul_door {
+/// Serves Consul's clients, at a replica or at an agent. It runs on the strand of the front end that owns it.
+class consul_front_end {
  public:
-  consul_door(consul_backend& backend, consul::identity self, os::strand& strand)
+  consul_front_end(consul_backend& backend, consul::identity self, os::strand& strand)
       : backend_{backend}, self_{std::move(self)}, strand_{strand} {}
 
   [[nodiscard]] static api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange);

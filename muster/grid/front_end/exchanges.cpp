@@ -37,7 +37,7 @@ api::credentials credentials_of(const os::http_request& request) {
 
 result<api::credentials> sender_of(const os::http_request& request, const api::admission_rules& rules, bool uses_tls) {
   auto sender = credentials_of(request);
-  if (rules.door == api::door_kind::agent && names_a_proxy(request.header("host"), rules)) {
+  if (rules.kind == api::front_end_kind::agent && names_a_proxy(request.header("host"), rules)) {
     sender.is_proxied = true;
     sender.is_local = false;
   }
@@ -65,7 +65,8 @@ api::responder json_responder_of(const std::shared_ptr<os::http_exchange>& excha
 bool is_for_consul(std::string_view target) { return target.starts_with(consul::path_prefix); }
 
 api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
-  return is_for_consul(exchange->request().target) ? consul_door::responder_of(exchange) : json_responder_of(exchange);
+  return is_for_consul(exchange->request().target) ? consul_front_end::responder_of(exchange)
+                                                   : json_responder_of(exchange);
 }
 
 }  // namespace muster::front_end

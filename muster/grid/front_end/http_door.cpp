@@ -12,7 +12,7 @@ namespace {
 constexpr duration queue_time_max = std::chrono::seconds{10};
 
 api::admission_rules admission_rules_of(const config::registry_settings& settings) {
-  api::admission_rules out{api::door_kind::replica, api::parse_right(settings.access.anonymous_right).value()};
+  api::admission_rules out{api::front_end_kind::replica, api::parse_right(settings.access.anonymous_right).value()};
   if (const auto& http = settings.http) {
     out.hosts = {http->host_names, settings.services.dns.domain, "Muster.Registry.Http.Hosts"};
     out.hosts.names.insert(out.hosts.names.end(), {os::host_name(), http->host});
@@ -22,7 +22,8 @@ api::admission_rules admission_rules_of(const config::registry_settings& setting
 
 }  // namespace
 
-http_door::http_door(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log)
+http_front_end::http_front_end(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master,
+                               event_log& log)
     : replica_{with_token_support(backend_on(strand_))},
       to_master_{std::move(to_master)},
       log_{log},
@@ -35,7 +36,7 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, a
                          tokens_.refresh();
                          return owner_of(os::hash_of_token(token));
                        },
-                   .verify = std::bind_front(&http_door::verify, this)}} {
+                   .verify = std::bind_front(&http_front_end::verify, this)}} {
   strand_.at_turn_end([this] {
     is_awake_ = false;
     if (const auto now = strand_.now(); now >= tokens_expire_) {
@@ -47,21 +48,21 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, a
   first_token_.start();
 }
 
-void http_door::wake() {
+void http_front_end::wake() {
   if (!is_awake_.exchange(true)) strand_.post([] {});
 }
 
-void http_door::set_verifier(password_verifier verifier) {
+void http_front_end::set_verifier(password_verifier verifier) {
   strand_.post([this, verifier = std::move(verifier)] { verifier_ = verifier; });
 }
 
-void http_door::stop() {
+void http_front_end::stop() {
   is_stopping_ = true;
   strand_.stop();
   gatekeeper_.refuse_waiting();
 }
 
-void http_door::post(task work, const api::responder& done) {
+void http_front_end::post(task work, const api::responder& done) {
   auto in_time = [this, work = std::move(work), done, deadline = strand_.now() + queue_time_max]() mutable {
     if (!is_stopping_ && strand_.now() < deadline) return work();
     done(api::to_response({errc::unavailable, "the replica is overloaded or shutting down; try again"}));
@@ -69,7 +70,7 @@ void http_door::post(task work, const api::responder& done) {
   if (const auto posted = strand_.try_post(std::move(in_time)); !posted) done(api::to_response(posted.error()));
 }
 
-void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
+void http_front_end::take(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto& request = exchange->request();
   const auto refuse = [&](const error& cause) { responder_of(exchange)(api::to_response(cause)); };
   if (!is_for_consul(request.target) && !request.target.starts_with("/api/")) {
@@ -81,7 +82,7 @@ void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
   take_screened(exchange, *sender);
 }
 
-void http_door::take_from_tunnel(registry::agent_call call) {
+void http_front_end::take_from_tunnel(registry::agent_call call) {
   const auto granted = api::parse_right(call.request.granted).value_or(api::right::none);
   const auto exchange = exchange_of(std::move(call));
   auto sender = credentials_of(exchange->request());
@@ -89,11 +90,11 @@ void http_door::take_from_tunnel(registry::agent_call call) {
   take_screened(exchange, sender);
 }
 
-bool http_door::is_from_root(const os::http_request& request, const api::credentials& sender) const {
+bool http_front_end::is_from_root(const os::http_request& request, const api::credentials& sender) const {
   return api::needs_of({request.method, request.target}).admits_root && root_token_.is_shown_by(sender);
 }
 
-void http_door::take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void http_front_end::take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto done = responder_of(exchange);
   if (const auto state = replica_.service.current(); !state->is_serving && !is_from_root(exchange->request(), sender)) {
     const auto cause = state->trouble.empty() ? "; /health says why" : ": " + state->trouble;
@@ -106,7 +107,7 @@ void http_door::take_screened(const std::shared_ptr<os::http_exchange>& exchange
   post([this, exchange, sender] { admit(exchange, sender); }, done);
 }
 
-void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void http_front_end::admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto& request = exchange->request();
   const auto needs = api::needs_of({request.method, request.target});
   if (needs.admits_root && root_token_.is_shown_by(sender)) return admit_root(exchange, sender, needs.right);
@@ -122,8 +123,8 @@ void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange, const 
   });
 }
 
-void http_door::admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
-                           api::right needed) {
+void http_front_end::admit_root(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
+                                api::right needed) {
   if (replica_.service.trust().is_refused()) {
     return responder_of(exchange)(api::to_response(
         {errc::permission_denied,
@@ -135,8 +136,8 @@ void http_door::admit_root(const std::shared_ptr<os::http_exchange>& exchange, a
   serve(exchange, sender, {"root@" + sender.replica, needed}, /*body=*/{});
 }
 
-void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-                      const api::principal& user, std::string body) {
+void http_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                           const api::principal& user, std::string body) {
   const auto& request = exchange->request();
   const api::request asked{request.method, request.target, std::move(body)};
   const auto state = replica_.service.current();
@@ -156,7 +157,8 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   api::handle(replica_, requester_of(user.name, sender), user.right, asked, responder_of(exchange));
 }
 
-void http_door::take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done) {
+void http_front_end::take_forwarded(const api::credentials& sender, const api::request& asked,
+                                    const api::responder& done) {
   const bool is_edit = is_for_consul(asked.target);
   if (is_edit && asked.method == "GET") return backend_.confirm_as_master(done);
   const auto answer = [=, this](const api::gatekeeper::admission& user) {
@@ -179,7 +181,7 @@ void http_door::take_forwarded(const api::credentials& sender, const api::reques
   post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
 }
 
-void http_door::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
+void http_front_end::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto sender = api::parse_authorization(exchange->request().header("authorization"));
   auto token_hash = sender ? os::hash_of_token(sender->secret) : "";
   if (sender && sender->user && !owner_of(token_hash)) token_hash.clear();  // a verifier has accepted the login
@@ -188,13 +190,14 @@ void http_door::open_stream(const std::shared_ptr<os::http_exchange>& exchange) 
   });
 }
 
-std::optional<api::principal> http_door::owner_of(const std::string& token_hash) const {
+std::optional<api::principal> http_front_end::owner_of(const std::string& token_hash) const {
   const auto state = replica_.service.current();
   const auto* stored = state->view.state.tokens().get(token_hash);
   return stored != nullptr ? principal_of(stored->content) : tokens_.owner_of(token_hash);
 }
 
-void http_door::verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done) {
+void http_front_end::verify(const api::authorization& login, bool is_local,
+                            const std::function<void(result<bool>)>& done) {
   if (!verifier_)
     return done(fail(errc::unavailable,
                      "this replica cannot check logins until it has finished starting; try again, or use a token"));

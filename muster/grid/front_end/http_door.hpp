@@ -29,9 +29,9 @@ struct password_verifier {
 
 /// A replica's HTTP front end. It admits requests with the `api::gatekeeper`, and passes them to the routes or to the
 /// master. It has its own thread, so that HTTP load cannot delay commands that use Ice. Any thread may call it.
-class http_door {
+class http_front_end {
  public:
-  http_door(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log);
+  http_front_end(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log);
 
   /// Until this is called, only tokens are accepted.
   void set_verifier(password_verifier verifier);
@@ -72,7 +72,7 @@ class http_door {
   api::gatekeeper gatekeeper_;
   api::live_feed feed_{replica_};
   replica_backend backend_{replica_, strand_, gatekeeper_, to_master_};
-  consul_door consul_{backend_, backend_.identity(), strand_};
+  consul_front_end consul_{backend_, backend_.identity(), strand_};
   std::atomic<bool> is_awake_{false};
   instant tokens_expire_{};
 };

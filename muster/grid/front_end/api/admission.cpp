@@ -18,7 +18,7 @@ result<credentials> screen(const admission_rules& rules, credentials sender, con
   if (auto checked = check_origin(headers, uses_tls); !checked) return fail(std::move(checked).error());
   if (auto checked = check_host(headers.host, rules.hosts); !checked) {
     sender.foreign_host = std::move(checked).error();
-  } else if (rules.door == door_kind::agent) {
+  } else if (rules.kind == front_end_kind::agent) {
     sender.granted = sender.is_on_this_machine ? rules.local : rules.anonymous;
   }
   return sender;
@@ -28,7 +28,7 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
   auto given = sender.authorization.empty() ? std::nullopt : parse_authorization(sender.authorization);
   // Accept only a bearer token for a foreign host. After DNS rebinding, the browser may send a remembered login.
   if (sender.foreign_host && (!given || given->user)) return refusal(*sender.foreign_host);
-  const bool is_agent = rules.door == door_kind::agent;
+  const bool is_agent = rules.kind == front_end_kind::agent;
   // Another process may have filled in `granted`, and no process can make a sender an administrator that way.
   const auto granted = std::max(rules.anonymous, std::min(sender.granted, right::register_services));
   const bool ignores_credentials = sender.authorization.empty() || (is_agent && !sender.foreign_host);

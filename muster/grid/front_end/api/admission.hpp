@@ -13,7 +13,7 @@
 /// when the header has arrived, and `judge` once it knows which right the request needs. Both are thread-safe.
 namespace muster::api {
 
-enum class door_kind : std::uint8_t {
+enum class front_end_kind : std::uint8_t {
   /// Credentials that are given must be valid, and may be a login.
   replica,
   /// As with Consul without ACLs, programs on the machine may register, and credentials are ignored where none are
@@ -22,7 +22,7 @@ enum class door_kind : std::uint8_t {
 };
 
 struct admission_rules {
-  door_kind door{door_kind::replica};
+  front_end_kind kind{front_end_kind::replica};
   right anonymous{right::none};  ///< the right of any sender without credentials
   host_rules hosts{};
   /// At an agent, the right of a local sender without credentials.

@@ -257,7 +257,7 @@ void handle(const backend& replica, const registry::requester& caller, right gra
   auto target = parse_target(asked.target);
   const auto found = target ? find_route(asked.method, *target) : fail(target.error());
   if (!found) return current.refuse(found.error());
-  MUSTER_INVARIANT(granted >= (*found)->needs.right, "the door has checked the caller's right");
+  MUSTER_INVARIANT(granted >= (*found)->needs.right, "the front end has checked the caller's right");
   current.target = *std::move(target);
   if (current.target.segments.size() > name_index) current.name = current.target.segments[name_index];
   (*found)->handler(current);

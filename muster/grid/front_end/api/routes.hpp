@@ -38,7 +38,7 @@ struct open_backup {
 struct backend {
   const config::registry_settings& settings;
   registry::service& service;
-  executor& strand;  ///< the door's, on which the routes run
+  executor& strand;  ///< the front end's, on which the routes run
   std::shared_ptr<registry::administration> administration;
   std::function<std::int64_t()> wall_clock_ms;
   /// An empty cursor means the oldest event, and `recent` about the last thousand.
@@ -59,10 +59,10 @@ enum class route_kind : std::uint8_t {
   change,      ///< only the master answers
   promotion,   ///< the master answers, or without one the replica that the request names
   disruption,  ///< the master answers if possible, because it knows what else is being stopped; or else any replica
-  stream,      ///< the door subscribes to a `live_feed`
+  stream,      ///< the front end subscribes to a `live_feed`
 };
 
-/// What a door must know of a request before it reads the body.
+/// What a front end must know of a request before it reads the body.
 struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};

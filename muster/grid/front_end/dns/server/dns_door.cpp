@@ -14,25 +14,25 @@ constexpr duration dns_wake_interval = std::chrono::milliseconds{100};
 
 }  // namespace
 
-dns_door::dns_door(const config::service_settings& settings, ports backend)
+dns_front_end::dns_front_end(const config::service_settings& settings, ports backend)
     : backend_{std::move(backend)},
       prompt_zone_{settings, os::entropy_seed()},
       late_zone_{settings, os::entropy_seed()} {
   strand_.at_turn_end([this] { turn(); });
 }
 
-result<std::unique_ptr<os::dns_server>> dns_door::listen(const config::dns_settings& wanted, os::full_port_log log,
-                                                         os::passed_sockets* inherited) {
+result<std::unique_ptr<os::dns_server>> dns_front_end::listen(const config::dns_settings& wanted, os::full_port_log log,
+                                                              os::passed_sockets* inherited) {
   return os::dns_server::start({.host = wanted.host,
                                 .port = wanted.port,
                                 .stream_networks = wanted.networks,
                                 .inherited = inherited,
                                 .log = std::move(log)},
-                               std::bind_front(&dns_door::take, this));
+                               std::bind_front(&dns_front_end::take, this));
 }
 
-bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_stream,
-                     const os::dns_server::postponer& postpone) {
+bytes dns_front_end::take(byte_view query, const config::ip_address& sender, bool is_stream,
+                          const os::dns_server::postponer& postpone) {
   const auto over = is_stream ? carrier::tcp : carrier::udp;
   std::set<services::wake_request> asleep;  // the strand finds these again, and starts each once for all queries
   if (auto reply = answer(prompt_zone_, {query, sender, over}, asleep)) return *std::move(reply);
@@ -43,8 +43,8 @@ bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_
   return {};
 }
 
-std::optional<bytes> dns_door::answer(responder& zone, const question& asked,
-                                      std::set<services::wake_request>& asleep) const {
+std::optional<bytes> dns_front_end::answer(responder& zone, const question& asked,
+                                           std::set<services::wake_request>& asleep) const {
   zone.forget_unused(strand_.now());
   const auto lookups_in = [&](const services::view& view) -> const lookups& {
     return zone.lookups_of(asked.query, asked.sender, view);
@@ -59,11 +59,11 @@ std::optional<bytes> dns_door::answer(responder& zone, const question& asked,
   return std::nullopt;
 }
 
-void dns_door::wake() {
+void dns_front_end::wake() {
   if (has_waiting_) strand_.post([] {});
 }
 
-void dns_door::turn() {
+void dns_front_end::turn() {
   // Set this before reading the services, so that `wake` misses no later change.
   has_waiting_ = !waiting_.empty();
   std::set<services::wake_request> asleep;

@@ -14,11 +14,11 @@ namespace muster::dns {
 
 /// Answers DNS queries, at a replica or at an agent. A query waits while an agent fetches its service, or while a
 /// sleeping service starts. After three seconds it gets SERVFAIL, which resolvers retry.
-class dns_door {
+class dns_front_end {
  public:
   /// Tells which names of a view the answer to one query reads.
   using lookup_source = std::function<const lookups&(const services::view&)>;
-  /// Both of the door's threads call these. They must not block.
+  /// Both of the front end's threads call these. They must not block.
   struct ports {
     /// Returns a view that covers these names, or null if one is being fetched. Fails if none can be fetched.
     std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
@@ -27,12 +27,12 @@ class dns_door {
     std::function<bool()> is_outdated{[] { return false; }};
   };
 
-  dns_door(const config::service_settings& settings, ports backend);
-  dns_door(const dns_door&) = delete;
-  dns_door& operator=(const dns_door&) = delete;
-  ~dns_door() { stop(); }
+  dns_front_end(const config::service_settings& settings, ports backend);
+  dns_front_end(const dns_front_end&) = delete;
+  dns_front_end& operator=(const dns_front_end&) = delete;
+  ~dns_front_end() { stop(); }
 
-  /// The server must end before the door does.
+  /// The server must end before the front end does.
   [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted,
                                                                os::full_port_log log,
                                                                os::passed_sockets* inherited = nullptr);

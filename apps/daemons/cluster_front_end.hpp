@@ -10,13 +10,13 @@
 namespace muster::apps {
 
 /// A replica's membership in a cluster of actors. It leaves the cluster when it is destroyed.
-class cluster_door {
+class cluster_front_end {
  public:
   /// Returns null if there is no property `cluster.*`.
-  [[nodiscard]] static result<std::unique_ptr<cluster_door>> join(const config::property_map& properties,
-                                                                  const std::string& replica_name, event_log& log);
+  [[nodiscard]] static result<std::unique_ptr<cluster_front_end>> join(const config::property_map& properties,
+                                                                       const std::string& replica_name, event_log& log);
 
-  explicit cluster_door(const actor_system_options& options) : system_{"muster", options} {}
+  explicit cluster_front_end(const actor_system_options& options) : system_{"muster", options} {}
 
   [[nodiscard]] gateway::view_sink start_gateway(gateway::state_sink publish, gateway::wake_sink wake) {
     return gateway::start(system_, node_, *keys_, std::move(publish), std::move(wake));
