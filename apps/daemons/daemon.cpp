@@ -28,8 +28,9 @@ constexpr std::string_view trial_passed = "the configuration is valid for ";
 result<void> examine_successor(const daemon_description& description, const os::own_program& program,
                                const lifetime& running) {
   using question = os::own_program::question;
-  if (!description.check_configuration)
+  if (!description.check_configuration) {
     return fail(errc::unsupported, "only a node can be reloaded; restart this registry instead");
+  }
   const auto version = program.ask(question::version);
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
@@ -143,7 +144,7 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
     if (!writes_to_log || !logs_to_standard_error) print_error(description.program, reason);
   }
-  // Treat an exit that nobody requested like a crash: the programs keep running, and the next process adopts them.
+  // Treat an unrequested exit like a crash: the programs keep running, and the next process adopts them.
   if (opened && !reason.empty() && !wants_reload && !wants_stop) (void)process->hand_over();
   process.reset();
   if (reason.empty()) log.write(event{severity::info, "stopped"}.with(description.kind, description.name));

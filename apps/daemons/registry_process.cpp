@@ -319,8 +319,9 @@ result<void> replica_core::add_servants(const ice::servant_context& adapters) {
 result<std::unique_ptr<os::dns_server>> replica_core::listen_for_dns() {
   const auto view_for = [this](const auto& /*names*/) -> result<std::shared_ptr<const services::view>> {
     const auto state = service_->current();
-    if (!state->knows_services)
+    if (!state->knows_services) {
       return fail(errc::unavailable, "this replica is still waiting for its nodes to report their services; try again");
+    }
     return std::shared_ptr<const services::view>{state, &state->services};
   };
   dns_front_end_.emplace(

@@ -43,8 +43,9 @@ class data_folder {
     } else if (::mkdtemp(path.data()) == nullptr || ::chmod(path.c_str(), data_folder_mode) != 0) {
       failure.assign(errno, std::generic_category());
     }
-    if (failure)
+    if (failure) {
       return fail(errc::invalid_argument, "cannot create the data directory '{}': {}", path, failure.message());
+    }
     is_temporary_ = options_.is_dev;
     return {};
   }

@@ -842,6 +842,7 @@ components:
       properties:
         error: {type: string}
         code: {type: string}
+        reason: {type: string, description: "`already_bootstrapped` if a bootstrap finds a server with data"}
         token_file: {type: string, description: "As in Caller, if the request has no token"}
     Route:
       type: object

@@ -175,7 +175,8 @@ class curl_client final : public http_client {
     const auto code = await_end(deadline);
     if (code == CURLE_COULDNT_RESOLVE_HOST && !attempt.has_sent) return std::nullopt;
     if (code != CURLE_OK) {
-      return fail(attempt.has_sent ? errc::outcome_unknown : errc::unavailable, "{}", attempt.explain(transfer, code));
+      const errc unsent = code == CURLE_PEER_FAILED_VERIFICATION ? settings_.untrusted_code : errc::unavailable;
+      return fail(attempt.has_sent ? errc::outcome_unknown : unsent, "{}", attempt.explain(transfer, code));
     }
     attempt.response.status = static_cast<unsigned>(transfer.get<long>(CURLINFO_RESPONSE_CODE));
     return std::move(attempt.response);
@@ -241,7 +242,8 @@ result<http_response> call_url(const http_call& call) {
   auto server = endpoint_of(call.url);
   // The message does not repeat the URL, which may contain a password.
   if (!server) return fail(errc::invalid_argument, "a URL must be http://host:port/path or https://host:port/path");
-  const auto client = make_http_client({*std::move(server), call.tls, "the", call.response_bytes_max});
+  const auto client =
+      make_http_client({*std::move(server), call.tls, "the", call.response_bytes_max, errc::permission_denied});
   if (!client) return fail(client.error());
   const std::stop_callback on_interruption{call.interruption, [&] { (*client)->interrupt(); }};
   const std::string target{split_url(call.url)->target};

@@ -62,6 +62,7 @@ struct client_settings {
   http_tls_files tls;
   std::string_view owner;  ///< a literal that begins the message about an unusable file, as in "the arbiter's"
   std::size_t response_bytes_max;
+  errc untrusted_code{errc::unavailable};  ///< how `send` fails if the server's certificate is not trusted
 };
 
 /// Fails with `invalid_argument` if it cannot use a TLS file. Each new connection reads the files again.
@@ -81,6 +82,7 @@ struct http_call {
 /// Makes one request on a connection of its own, and blocks until the whole answer is there. It uses no proxy and
 /// follows no redirect. Fails with `invalid_argument` for a malformed URL or an unusable file, or else like
 /// `http_client::send`. The message of a failure does not name the server.
+/// If the server's certificate is not trusted, the code is `permission_denied`.
 [[nodiscard]] result<http_response> call_url(const http_call& call);
 
 }  // namespace muster::curl

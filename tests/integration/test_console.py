@@ -78,7 +78,7 @@ class ConsoleTest(ServiceTest):
         self.page.one("[type=checkbox]").click()
         self.page.wait_text("PASSWORD=first", ".changes")
         self.assertIn("deletes the data of server 'b'", self.page.confirm("Roll back"))
-        self.page.wait_text("The application is as in this version.")
+        self.page.wait_text("The application already matches this version.")
         self.assertEqual(self.admin.getAllServerIds(), ["a"])
 
     def test_a_servers_page_shows_the_values_of_its_environment_only_when_asked(self):

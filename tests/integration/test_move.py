@@ -328,7 +328,7 @@ class ImportTest(MoveTest):
         self.grid.admin(self.stock).startServer("busy")
         warnings = self.grid.import_data()
         self.assertRegex(warnings, r"(?m)are disabled.*: before$")
-        self.assertRegex(warnings, r"(?m)manual servers run.*: busy$")
+        self.assertRegex(warnings, r"(?m)manual activation are running.*: busy$")
         self.grid.give_stock_master_another_port()
         self.grid.start_master()
         disable("after")

@@ -112,7 +112,7 @@ class RevocationTest(TheftTest):
         self.founder.kill()
         self.wait_problems(self.slave, "no_master")
         self.assertIn("'a' is the master", self.revoke("a", at=self.slave, status=1))
-        self.assertIn("get the revocation when they return: replica 'a'", self.revoke("n", at=self.slave))
+        self.assertIn("get the revocation when they reconnect: replica 'a'", self.revoke("n", at=self.slave))
         self.slave.kill()
         self.slave.start(wait=False)  # It hears no other machine, so it stays stale.
         wait_until(lambda: self.slave.api(self.token).get("/replicas"), "b serves")
@@ -121,13 +121,13 @@ class RevocationTest(TheftTest):
         self.assert_refused(stolen, self.founder)
 
     def test_a_revoked_server_is_not_promoted_to_bring_back_its_own_data_later(self):
-        self.assertIn("Empty its data folder", self.revoke("b"))
+        self.assertIn("Empty its data directory", self.revoke("b"))
         self.slave.wait_log("event=no_master")
         self.assertIn("as revoked", self.slave.muster("replicas", "promote", "b", token=self.token, status=1))
 
     def test_an_agent_that_was_stopped_and_may_run_programs_is_named_as_away(self):
         self.add("s", "--run-programs", self.founder).start().stop()
-        self.assertIn("when they return: node 's'", self.revoke("b"))
+        self.assertIn("when they reconnect: node 's'", self.revoke("b"))
 
     def test_the_command_says_what_it_cannot_do(self):
         self.assertIn("'a' is the master", self.revoke("a", status=1))

@@ -332,7 +332,7 @@ class RollingTest(OperatorTest):
         broken = {"Test.ExitCode": 4}
         self.update(self.file("1", "b", b=broken))
         self.update(self.file("2", "ab", b=broken), *ROLLING, status=1)
-        self.assertRegex(self.update(self.file("3")), "interrupted.*this change ends it")
+        self.assertRegex(self.update(self.file("3")), "interrupted.*this change cancels the rollout")
 
     def test_a_forced_sync_ends_a_rollout_and_a_partial_update_is_refused(self):
         command = self.hold_at_b()

@@ -409,7 +409,7 @@ class RevocationWith040Test(AgentsTest):
     def test_the_command_names_the_machines_that_are_too_old_to_obey(self):
         self.start_pair(MUSTER, RELEASED_0_4)
         self.add("b", RELEASED_0_4, "--server", self.server).start()
-        self.assertRegex(self.server.muster("nodes", "revoke", "lost"), "too old to obey.*replica 'b'.*node 'n'")
+        self.assertRegex(self.server.muster("nodes", "revoke", "lost"), "too old to enforce.*replica 'b'.*node 'n'")
         for daemon in ("replica 'b'", "node 'n'"):
             wait_until(lambda: f"{daemon} is too old to refuse" in self.server.muster("status"), "it is a problem")
 

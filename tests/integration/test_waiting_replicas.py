@@ -30,5 +30,5 @@ class WaitingTest(test_agent.AgentTest):
         for server in (master, slave):
             wait_until(lambda: health_of(server)["waiting"] is None, "the replica waits for nothing")
         master.kill()
-        slave.wait_log('event=replica_waiting message="it has no session with a master')
+        slave.wait_log('event=replica_waiting message="this replica has no session with a master')
         self.assertIn("no session with a master", health_of(slave)["waiting"])

@@ -83,7 +83,7 @@ class WipedMasterTest(OperatorTest):
         self.master.start()
         self.wait_problems("other_grid node1")
         self.assertIn("stop it first", muster("nodes", "leave", self.node.data, status=1))
-        self.assertIn("not the data folder", muster("nodes", "leave", self.grid.directory, status=1))
+        self.assertIn("not the data directory", muster("nodes", "leave", self.grid.directory, status=1))
         self.node.stop()
         muster("nodes", "leave", self.node.data)
         self.assertEqual(json.loads(muster("nodes", "leave", self.node.data, "--json"))["outcome"], "left")

@@ -31,8 +31,9 @@ result<int> save(const operate::command_line& line, const operate::api_client& r
   const auto isolated = field(*about, "isolated");
   data.end(/*is_saved=*/size && (of_master || !isolated.empty()));
   if (!size) return fail(size.error());
-  if (!of_master)
+  if (!of_master) {
     print_warning(line.program, "no master has confirmed the data in this backup, so it may lack changes");
+  }
   if (isolated == "true") {
     print_warning(
         line.program,

@@ -43,8 +43,9 @@ std::string secrets_text(const json::value& answer) {
           ? "The machine was a server, so it has had the whole database, and the tokens that were sent to it.\n"
             "Empty its data directory before you give it a new certificate.\n"
           : "";
-  if (servers_by_application.empty())
+  if (servers_by_application.empty()) {
     return out + "As far as this replica knows, the machine has received no program's secrets.\n";
+  }
   out += "The machine has received the secrets of these programs:\n";
   for (const auto& [application, servers] : servers_by_application) {
     out += printable(fmt::format("  {}: {}", application, fmt::join(servers, ", "))) + '\n';

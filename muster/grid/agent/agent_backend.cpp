@@ -32,7 +32,8 @@ std::vector<std::string> topics_of(const consul::query& asked) {
 api::admission_rules admission_rules_of(const config::agent_settings& settings) {
   api::host_rules hosts{settings.http.host_names, settings.services.dns.domain, "Muster.Agent.Http.Hosts"};
   hosts.names.insert(hosts.names.end(), {os::host_name(), settings.http.host, settings.address});
-  api::admission_rules out{api::door_kind::agent, api::parse_right(settings.anonymous_right).value(), std::move(hosts)};
+  api::admission_rules out{api::front_end_kind::agent, api::parse_right(settings.anonymous_right).value(),
+                           std::move(hosts)};
   if (settings.requires_token) out.local = api::right::none;
   out.listeners.push_back({settings.http.host, settings.http.port});
   if (settings.https) out.listeners.push_back({settings.https->host, settings.https->port});

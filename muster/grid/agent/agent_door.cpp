@@ -39,8 +39,8 @@ agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& excha
 
 }  // namespace
 
-agent_door::agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
-                       replica_door collocated, std::function<os::http_response()> metrics)
+agent_front_end::agent_front_end(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
+                                 replica_front_end collocated, std::function<os::http_response()> metrics)
     : agent_{agent},
       collocated_{std::move(collocated)},
       metrics_{std::move(metrics)},
@@ -52,11 +52,11 @@ agent_door::agent_door(agent_driver& agent, const std::string& name, const confi
   });
 }
 
-void agent_door::wake() {
+void agent_front_end::wake() {
   if (!is_awake_.exchange(true)) strand_.post([] {});
 }
 
-void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls) {
+void agent_front_end::take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls) {
   const auto& request = exchange->request();
   const bool is_for_consul = front_end::is_for_consul(request.target);
   const auto refuse = [&](const error& cause) { front_end::responder_of(exchange)(api::to_response(cause)); };
@@ -71,7 +71,7 @@ void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool u
   if (!posted) refuse(posted.error());
 }
 
-void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void agent_front_end::take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto& request = exchange->request();
   if (is_for_metrics(request)) {
     const auto user = backend_.judge(sender, api::right::read);
@@ -86,14 +86,15 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
   is_for_own_replica(request, sender) ? give_to_replica(exchange, sender) : pass_on(exchange, sender);
 }
 
-bool agent_door::is_for_own_replica(const os::http_request& request, const api::credentials& sender) const {
+bool agent_front_end::is_for_own_replica(const os::http_request& request, const api::credentials& sender) const {
   if (!collocated_.take) return false;
   if (!collocated_.is_empty() || collocated_.is_from_root(request, sender)) return true;
   // An empty replica can only explain why it does not serve, so it is the last resort.
   return !collocated_.has_lost_database() && !agent_.current()->has_source && !reads(request, "/api/v1/services");
 }
 
-void agent_door::give_to_replica(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void agent_front_end::give_to_replica(const std::shared_ptr<os::http_exchange>& exchange,
+                                      const api::credentials& sender) {
   const bool may_wait =
       agent_.has_resumed() && !collocated_.is_empty() && strand_.now() < opened_at_ + replica_start_time_max;
   if (!may_wait || collocated_.knows_services()) return collocated_.take(exchange, sender);
@@ -102,8 +103,8 @@ void agent_door::give_to_replica(const std::shared_ptr<os::http_exchange>& excha
   });
 }
 
-void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
-                      const api::instance_request& wanted) {
+void agent_front_end::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                           const api::instance_request& wanted) {
   const auto done = front_end::json_responder_of(exchange);
   if (const auto user = backend_.judge(sender, api::right::register_services); !user) return done(user.error());
   const bool is_own = sender.is_on_this_machine;
@@ -111,7 +112,7 @@ void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const 
       wanted, [&agent = agent_, is_own](const auto& one, const auto& next) { agent.edit(one, is_own, next); }, done);
 }
 
-void agent_door::pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+void agent_front_end::pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto send = [this, exchange, sender](std::string body) {
     const auto& request = exchange->request();
     backend_.pass_on(sender, {request.method, request.target, std::move(body)}, sink_for(exchange, sender));
@@ -126,8 +127,8 @@ void agent_door::pass_on(const std::shared_ptr<os::http_exchange>& exchange, con
   is_read ? send(/*body=*/{}) : exchange->read_body(send);
 }
 
-agent_driver::call_sink agent_door::sink_for(const std::shared_ptr<os::http_exchange>& exchange,
-                                             const api::credentials& sender) const {
+agent_driver::call_sink agent_front_end::sink_for(const std::shared_ptr<os::http_exchange>& exchange,
+                                                  const api::credentials& sender) const {
   if (collocated_.take && reads(exchange->request(), "/api/v1/caller")) {
     return [exchange, sender, file = collocated_.token_file](const result<agents::http_answer>& answer) {
       const auto relayed = answer ? api::response{answer->status, answer->body} : api::to_response(answer.error());

@@ -12,10 +12,10 @@ namespace muster::agent_runtime {
 
 /// An agent's HTTP front end. It answers Consul's interface, and passes `/api/v1/` on to a replica, except for the
 /// edits of its own instances. It has a thread of its own. Any thread may call it.
-class agent_door {
+class agent_front_end {
  public:
   /// The replica in this process. The functions are empty if there is none.
-  struct replica_door {
+  struct replica_front_end {
     /// Hands a request to the replica. The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
     std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
@@ -25,11 +25,11 @@ class agent_door {
     std::string token_file{};  ///< see `api::with_token_file`
   };
 
-  agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
-             replica_door collocated, std::function<os::http_response()> metrics);
-  agent_door(const agent_door&) = delete;
-  agent_door& operator=(const agent_door&) = delete;
-  ~agent_door() { stop(); }
+  agent_front_end(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
+                  replica_front_end collocated, std::function<os::http_response()> metrics);
+  agent_front_end(const agent_front_end&) = delete;
+  agent_front_end& operator=(const agent_front_end&) = delete;
+  ~agent_front_end() { stop(); }
 
   void take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls);
   /// Makes the blocking queries check whether the services have changed.
@@ -52,13 +52,13 @@ class agent_door {
                                                  const api::credentials& sender) const;
 
   agent_driver& agent_;
-  const replica_door collocated_;
+  const replica_front_end collocated_;
   const std::function<os::http_response()> metrics_;
   std::atomic<bool> is_awake_{false};
   agent_backend backend_;
   os::strand strand_{{.name = "agent http", .turn_tasks_max = 64}};
   const instant opened_at_{strand_.now()};
-  front_end::consul_door consul_;
+  front_end::consul_front_end consul_;
 };
 
 }  // namespace muster::agent_runtime

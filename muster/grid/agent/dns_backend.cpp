@@ -27,7 +27,7 @@ agents::coverage want_names(agent_driver& agent, const agents::knowledge& knowle
 }
 
 result<std::shared_ptr<const services::view>> view_for(agent_driver& agent,
-                                                       const dns::dns_door::lookup_source& lookups_in) {
+                                                       const dns::dns_front_end::lookup_source& lookups_in) {
   using enum agents::coverage;
   const auto knowledge = agent.current();
   const auto& view = knowledge->picture.services;
@@ -39,7 +39,7 @@ result<std::shared_ptr<const services::view>> view_for(agent_driver& agent,
 
 }  // namespace
 
-dns::dns_door::ports dns_backend_of(agent_driver& agent) {
+dns::dns_front_end::ports dns_backend_of(agent_driver& agent) {
   return {std::bind_front(view_for, std::ref(agent)), std::bind_front(&agent_driver::start_service, &agent),
           [&agent] { return agent.current()->is_outdated; }};
 }

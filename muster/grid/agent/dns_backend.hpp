@@ -5,8 +5,8 @@
 
 namespace muster::agent_runtime {
 
-/// Connects a `dns_door` to an agent. If the agent has not subscribed to a service yet, a query waits for its
+/// Connects a `dns_front_end` to an agent. If the agent has not subscribed to a service yet, a query waits for its
 /// instances.
-[[nodiscard]] dns::dns_door::ports dns_backend_of(agent_driver& agent);
+[[nodiscard]] dns::dns_front_end::ports dns_backend_of(agent_driver& agent);
 
 }  // namespace muster::agent_runtime

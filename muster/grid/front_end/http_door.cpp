@@ -198,9 +198,10 @@ std::optional<api::principal> http_front_end::owner_of(const std::string& token_
 
 void http_front_end::verify(const api::authorization& login, bool is_local,
                             const std::function<void(result<bool>)>& done) {
-  if (!verifier_)
+  if (!verifier_) {
     return done(fail(errc::unavailable,
                      "this replica cannot check logins until it has finished starting; try again, or use a token"));
+  }
   // A verifier that accepts everybody counts only for local callers. Many grids have the null verifier, and an HTTP
   // port that was opened only for metrics.
   if (!verifier_->check || (verifier_->accepts_all && !is_local)) return done(false);

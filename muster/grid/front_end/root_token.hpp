@@ -10,8 +10,8 @@ namespace muster::front_end {
 /// This file is in the same directory as the first token's file.
 inline constexpr std::string_view root_token_name = "root-token";
 
-/// A secret that proves that the caller is root, or the agent's user, on a server agent's machine. Whoever can read it
-/// can also read the agent's key and database. It is valid only from loopback, and for `route_needs::admits_root`.
+/// A secret that proves that the caller is root, or the agent's user, on a server agent's machine. A user who can read
+/// it can also read the agent's key and database. It is valid only from loopback, and for `route_needs::admits_root`.
 class root_token {
  public:
   /// Makes the file if necessary. A replica without an agent has none.

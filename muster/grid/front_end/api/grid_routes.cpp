@@ -128,7 +128,7 @@ void bootstrap_grid(const call& asked) {
   asked.replica.service.roles().bootstrap(*force, [asked, force](const result<replication::serial>& outcome) {
     const auto& name = asked.replica.settings.replica_name;
     asked.replica.service.audit().add({asked.caller, "bootstrap_grid", name, *force ? "forced" : ""}, outcome);
-    outcome ? asked.then(list_replicas)({}) : asked.refuse(outcome.error());
+    outcome ? asked.then(list_replicas)({}) : asked.done(bootstrap_refusal(outcome.error()));
   });
 }
 

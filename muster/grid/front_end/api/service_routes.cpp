@@ -157,9 +157,10 @@ void describe_service(const call& asked) {
 void list_prometheus_targets(const call& asked) {
   const auto only_passing = asked.flag("passing");
   if (!only_passing) return asked.refuse(only_passing.error());
-  if (!asked.state->knows_services)
+  if (!asked.state->knows_services) {
     return asked.refuse(
         {errc::unavailable, "this replica is still waiting for its nodes to report their services; try again"});
+  }
   const auto& view = asked.state->services;
   const auto names = asked.target.values_of("service");
   const auto tags = asked.target.values_of("tag");

@@ -164,7 +164,7 @@ std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const std::shared
 }  // namespace
 
 result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
-                                          location where) {
+                                          location where, const std::optional<error>& if_rejected) {
   const std::string replica = communicator->getProperties()->getProperty("IceGridAdmin.Replica");
   const bool accepts_any_replica = replica.empty() && session_purpose == purpose::for_reading;
   const std::string default_peer = accepts_any_replica ? "the registry" : "the master";
@@ -197,6 +197,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
     }
     return client;
   } catch (const IceGrid::PermissionDeniedException& exception) {
+    if (if_rejected) return fail(*if_rejected);
     const bool uses_certificate = logs_in_by_certificate(*communicator->getProperties());
     return fail(errc::permission_denied, "{} refused to create an administrative session: {} (check {})", peer,
                 exception.reason.empty() ? "it does not accept the credentials" : exception.reason,

@@ -45,8 +45,10 @@ class admin_client {
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
+  /// `if_rejected` replaces the error for credentials that the registry rejects, but not that for a failure of TLS.
   [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
-                                                   location where = location::remote);
+                                                   location where = location::remote,
+                                                   const std::optional<error>& if_rejected = {});
 
   admin_client(admin_client&&) noexcept = default;
   admin_client& operator=(admin_client&&) = delete;

@@ -12,7 +12,7 @@ result<void> check_bootstrap(const shared_state& shared, const record_watch& arb
   const auto& options = shared.options;
   const bool has_data = shared.history().has_database() || shared.journal.meta().lost;
   if (const auto holder = has_data ? options.name : shared.emptiness.replica_with_data(now)) {
-    return fail(errc::conflict, "the grid is already bootstrapped: server '{}' has a database", *holder);
+    return fail(errc::already_exists, "the grid is already bootstrapped: server '{}' has a database", *holder);
   }
   if (options.has_arbiter) {
     return fail(errc::conflict, "a grid with an arbiter bootstraps itself as soon as all its servers run{}",
