@@ -88,8 +88,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// The receptionist of that system. Throws `refused` if none is running. It is defined in receptionist.hpp.
   [[nodiscard]] muster::receptionist::handle receptionist() const;
   [[nodiscard]] instant now() const;
-  /// When the caller of the current request gives up, also after a `co_await`. It is `instant_never` unless the request
-  /// names its `reply` and was asked.
+  /// The deadline of the current request, which stays valid after a `co_await`. It is `instant_never` unless the
+  /// request declares a `reply` type and was sent with `ask`.
   [[nodiscard]] instant deadline() const noexcept;
   /// The time until `deadline`, as the timeout of a further `ask`. Without a deadline it is `default_ask_timeout`.
   [[nodiscard]] duration time_left() const;
@@ -146,7 +146,7 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename Target, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const actor_ref<Target>& target, Request request,
                                                     any_duration timeout = default_ask_timeout);
-  /// The same for a service or another router; see `router::ask`.
+  /// Sends the request through a service or another router; see `router::ask`.
   template <actor_kernel::ask_target Router, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const Router& target, Request request,
                                                     any_duration timeout = default_ask_timeout);

@@ -11,13 +11,12 @@ namespace muster::actor_kernel {
 struct work_figures;
 
 /// Counts the messages that enter and leave the mailbox of a *measured* actor: one that is registered under a key, a
-/// singleton or an entity. The messages of all others cost neither a look at the clock nor an atomic addition.
-/// Thread-safe.
+/// singleton or an entity. Messages to other actors cost no clock read and no atomic addition. Thread-safe.
 class actor_meter {
  public:
   explicit actor_meter(work_figures* shared) noexcept : shared_{shared} {}
 
-  /// The figures that it shares with the other actors of its key or kind, or null if it is not measured.
+  /// The metrics that the actor shares with the other actors of its key or kind, or null if it is not measured.
   [[nodiscard]] work_figures* shared() const noexcept { return shared_.load(std::memory_order_acquire); }
   /// Has no effect if the actor is measured already.
   void measure_as(work_figures& figures) noexcept {

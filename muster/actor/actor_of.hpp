@@ -51,7 +51,7 @@ class actor_of : public actor_kernel::has_handlers {
 
 namespace actor_kernel {
 
-/// Makes the `receive` functions of an object one handler.
+/// Wraps an object's `receive` overloads in one callable handler.
 template <typename A>
 struct receive_of {
   A& object;
@@ -88,7 +88,7 @@ class object_actor final : public actor<typename A::message_type> {
   void on_stop(context& self) override { hooks().on_stop(self); }
 
  private:
-  /// A's own overrides may be private.
+  /// Returns the object as its base class, because A's overrides may be private.
   [[nodiscard]] auto& hooks() noexcept { return base_of(object_); }
   template <typename... Messages>
   [[nodiscard]] static actor_of<Messages...>& base_of(actor_of<Messages...>& object) noexcept {

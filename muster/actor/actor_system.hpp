@@ -112,13 +112,13 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   }
 
   /// Like the last `ask`, for a program with its own event loop. Calls `on_reply(result<Reply>)` exactly once, on a
-  /// thread of the pool. Only once the system stops may it run on any thread, also inside this call.
+  /// thread of the pool. During shutdown, the callback may run on any thread, even inside this call.
   template <typename Target, actor_kernel::askable Request, typename OnReply>
   void ask(const actor_ref<Target>& target, Request request, any_duration timeout, OnReply on_reply) {
     actor_kernel::ask_request(kernel_, target, std::move(request), timeout,
                               actor_kernel::callback_answer<OnReply>{kernel_, std::move(on_reply)});
   }
-  /// The last two with a trace that the request carries, whatever the `current_trace()` is.
+  /// Like the two overloads above, but the request carries `trace` instead of `current_trace()`.
   template <typename Target, actor_kernel::askable Request, typename... Rest>
   auto ask(const std::optional<trace_context>& trace, const actor_ref<Target>& target, Request request,
            Rest&&... rest) {

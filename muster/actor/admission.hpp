@@ -17,15 +17,15 @@ namespace muster::actor_kernel {
 /// and just before the handler by the `handler_history`. Requests without a deadline always pass.
 class admission {
  public:
-  /// `history` is that of all actors of one kind, or null if the actor has none to share.
+  /// All actors of one kind share `history`. It is null for an actor that shares none.
   admission(shedding sheds, std::shared_ptr<handler_history> history) noexcept
       : history_{std::move(history)}, sheds_{sheds} {}
 
   // --- from any thread ---
 
-  /// Returns false if the request would wait in vain. Otherwise `handle_left` must follow.
+  /// Returns false if the request would probably expire in the mailbox. Otherwise `handle_left` must follow.
   [[nodiscard]] bool try_enter(request_record& request, const actor_executor& clock);
-  /// A request that has left the mailbox as bytes is back in it, decoded.
+  /// Counts a request again when it is requeued after decoding.
   void handle_decoded(const request_record& request) noexcept {
     if (request.expires()) backlog_.handle_entered();
   }

@@ -8,7 +8,7 @@ namespace muster::actor_kernel {
 
 namespace {
 
-/// It is not marked as safe to repeat, because a repetition fails in the same way, and at once.
+/// This error is not marked as safe to retry, because a retry would fail immediately in the same way.
 error stopped_system(const kernel_state& kernel) {
   return {errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel.name())};
 }
@@ -91,7 +91,8 @@ tell_outcome pending_ask::offer_undecoded(std::unique_ptr<undecoded_message>& me
 }
 
 void pending_ask::handle_unanswered(std::string_view asked_path) {
-  // The actor for a key may have passed `reply_to` on to several others. One that drops it does not speak for them all.
+  // The actor for a key may have passed `reply_to` on to several others. If one of them drops it, another may still
+  // answer.
   if (!target_ || !target_->stands_for_key() || asked_path == target_->path()) release_holder();
 }
 
@@ -124,7 +125,8 @@ void pending_ask::handle_terminated(const endpoint_ptr&) {
 void pending_ask::release_holder() {
   if (is_stopped() || holders_.fetch_sub(1) > 1) return;
   if (target_stopped_.load()) return end_without_answer();
-  // Until now the target's end could not have failed the ask. So an ask that is answered needs no watch.
+  // The watch starts only now, because the target's stop cannot fail the ask while `reply_to` has a holder. This saves
+  // the watch for asks that are answered.
   if (!target_ || is_answer_queued_ || is_watching_.exchange(true)) return;
   target_->add_watcher(this);
   if (has_ended_.load()) target_->remove_watcher(this);
@@ -160,7 +162,7 @@ void pending_ask::handle_timer(std::uint64_t) {
 }
 
 void pending_ask::add_watcher(const endpoint_ptr& watcher) {
-  // `end` uses these two in the other order, so at least one of the functions notifies the watcher.
+  // `end` accesses these two flags in the opposite order, so at least one of the functions notifies the watcher.
   is_watched_ = true;
   if (has_ended_) watchers_.notify_ended(this);
   watchers_.add(watcher, *this);

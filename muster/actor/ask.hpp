@@ -43,8 +43,8 @@ class pending_ask : public endpoint, public short_lived {
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_timer(std::uint64_t number) final;
-  /// The answer has arrived, so an actor's ask no longer fails, however long the actor takes to decode it. A thread's
-  /// ask still times out, because the threads that wait may be all that could decode.
+  /// The answer has arrived, so an actor's ask no longer fails, however long the actor takes to decode it. An ask from
+  /// outside an actor still times out, because every thread that could decode the answer may be blocked.
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
   /// Starts the timer. The ask may already have ended when this returns.
@@ -125,7 +125,8 @@ class pending_ask : public endpoint, public short_lived {
   watcher_set watchers_;
 };
 
-/// An error that a handler passes on as its answer says nothing about the fate of the request that it answers.
+/// Clears the "safe to retry" flag of an error that a handler sends as its answer. The flag describes an earlier
+/// request, not the one being answered.
 template <typename T>
 void forget_fate(T& /*answer*/) noexcept {}
 inline void forget_fate(error& answer) noexcept { answer.has_reached_no_handler = false; }

@@ -10,7 +10,7 @@ namespace muster::actor_kernel {
 
 class handler_history;
 
-/// The work for which an ask is made. Any thread may use it.
+/// Identifies the request on whose behalf a handler makes an ask. Any thread may use it.
 struct ask_origin {
   /// The work of the actor that runs on this thread, if any.
   [[nodiscard]] static ask_origin here();

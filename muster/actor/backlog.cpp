@@ -7,7 +7,7 @@ namespace muster::actor_kernel {
 
 duration wait_limit::of(const request_record& request, instant now) const noexcept {
   const duration left = request.time.deadline - now;
-  // A caller that is far more patient than those who have given up can still be served.
+  // The strict limit does not apply if the timeout is more than twice the longest one that was missed.
   const bool is_strict = request.time.timeout() / 2 <= missed_timeout_.load(std::memory_order_relaxed);
   // New work is refused before the requests that accepted work waits for.
   if (request.is_nested()) return is_strict ? left - left / 4 : left;

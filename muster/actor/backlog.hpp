@@ -31,8 +31,9 @@ class wait_limit {
   const std::uint8_t overloaded_divisor_;
 };
 
-/// The requests with a deadline that wait in one mailbox. While it is overloaded, it refuses those that would wait too
-/// long. The wait is the number of requests ahead times the pace at which the actor has begun them since.
+/// The requests with a deadline that wait in one mailbox. During an overload, the backlog rejects requests that would
+/// wait too long. The estimated wait is the number of requests ahead times the mean interval between handler starts in
+/// this overload.
 class backlog {
  public:
   // Any thread may call these five.

@@ -17,7 +17,7 @@ class blocking_pace {
     mean_length_ += (length - mean_length_) / samples_;
   }
 
-  /// `waiting` turns have found none of the `threads` free.
+  /// Estimates when a new turn would finish, if `waiting` turns are queued for `threads` busy threads.
   [[nodiscard]] duration delay(std::size_t waiting, std::size_t threads, instant now) const noexcept {
     if (waiting == 0) return duration{0};
     const duration wait = mean_length_ * static_cast<duration::rep>(waiting) / static_cast<duration::rep>(threads);

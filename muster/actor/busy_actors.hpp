@@ -12,7 +12,7 @@ namespace muster::actor_kernel {
 struct busy_actor {
   endpoint_ptr actor;
   std::optional<running_handler> running{};
-  /// Of an actor that is not measured (see `actor_meter`), only the requests that name their reply.
+  /// If the actor is not measured (see `actor_meter`), this counts only requests that declare a `reply` type.
   std::uint64_t queued_count{0};
   std::uint64_t handled_count{0};  ///< 0 unless the actor is measured
   duration handler_time{0};        ///< likewise

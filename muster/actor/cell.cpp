@@ -34,7 +34,7 @@ class timer_signal final : public envelope {
 
 thread_local cell* running_actor{nullptr};
 
-/// A turn may run inside another actor's `tell`.
+/// Sets `running_actor` and later restores it, because a turn may run inline in another actor's `tell`.
 class running_scope {
  public:
   explicit running_scope(cell& actor) noexcept : outer_{std::exchange(running_actor, &actor)} {}

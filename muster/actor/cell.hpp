@@ -109,8 +109,7 @@ class cell : public endpoint, public runnable {
   // --- the turn ---
 
   void run() noexcept final;
-  /// True if the current turn runs on the thread of the sender (the *teller*), inside `tell`. `suits_tellers` says
-  /// whether this actor may run there at all.
+  /// True if the current turn runs inline: on the sender's thread, inside `tell`.
   [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
   /// The actor whose turn runs on this thread, or 0.
   [[nodiscard]] static actor_incarnation running_here() noexcept;
@@ -120,8 +119,8 @@ class cell : public endpoint, public runnable {
   void call_when_drained() noexcept {
     if (on_drained_countdown_ == 0) on_drained_countdown_ = on_drained_messages_max;
   }
-  /// Decodes the message for `receiver`. What that sends to this actor comes next, in the place of the current
-  /// envelope.
+  /// Decodes the message for `receiver`. If decoding sends a message to this actor, that message is handled next, which
+  /// preserves the mailbox's order.
   std::string decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept;
 
  protected:
@@ -155,7 +154,7 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool is_decoding_here() const noexcept;
   /// Calls `on_drained`, which the actor has requested, and returns whether it did.
   bool notify_drained() noexcept;
-  /// True if the actor just runs, and the next message (if any) may be handled inside `tell`.
+  /// True if the actor is neither starting nor stopping, and the next message (if any) may be handled inside `tell`.
   [[nodiscard]] bool may_run_on_sender() noexcept;
 
   const std::shared_ptr<kernel_state> kernel_;

@@ -57,8 +57,8 @@ class blocking_call {
   trace_ptr trace_;
 };
 
-/// As a child, it shares its owner's lease, and the owner's next instance cannot start while it runs. So an entity does
-/// not load its state while its predecessor still writes it.
+/// The child actor that runs one `run_blocking` call. It shares its owner's lease, and the owner's next instance cannot
+/// start while it runs. So an entity does not load its state while its predecessor still writes it.
 class blocking_caller final : public actor<std::monostate> {
  public:
   explicit blocking_caller(blocking_call call) noexcept : call_{std::move(call)} {}

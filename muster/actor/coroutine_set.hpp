@@ -37,7 +37,7 @@ class coroutine_set {
   };
   using position = std::list<entry>::iterator;
 
-  /// `context` is the actor's current one. Each coroutine gets back the value that it has begun with.
+  /// `context` is the actor's current work context. It is saved for each coroutine, and restored on resumption.
   coroutine_set(std::size_t size_max, work_context& context) noexcept : size_max_{size_max}, context_{context} {}
 
   [[nodiscard]] position add();
@@ -50,7 +50,7 @@ class coroutine_set {
   [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
   /// True if each coroutine has stalled.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
-  /// Returns their number.
+  /// Destroys all coroutines, and returns their number.
   std::size_t destroy_all() noexcept;
   /// Keeps a copy of `token` until the present coroutines have ended.
   void hold_until_ended(const std::shared_ptr<void>& token) {
@@ -69,13 +69,15 @@ class coroutine_set {
   /// Keeps the first exception for `resume_woken`. If a coroutine threw it directly, compilers would disagree on who
   /// destroys the frame.
   void handle_exception(std::exception_ptr exception) noexcept;
-  /// Call it after each `operation` of the actor. If a coroutine has failed, throws its exception, and leaves its
-  /// operation in the argument; the next call goes on with the others. Resumes no further one once `is_ending` is true.
+  /// Resumes the woken coroutines until `is_ending` returns true. Call it after each `operation` of the actor. If a
+  /// coroutine fails, this sets `operation` to that coroutine's operation and rethrows the exception. The next call
+  /// resumes the remaining coroutines.
   void resume_woken(const message_type*& operation, const std::function<bool()>& is_ending);
 
   /// Holds back envelopes until no coroutine is left, even if more may interleave.
   void finish_first() noexcept { must_finish_ = true; }
-  /// The coroutines of retired instances have as many places again, so that new requests seldom wait for them.
+  /// True if new messages must wait. Coroutines of retired instances count only towards a doubled limit, so that they
+  /// seldom delay new requests.
   [[nodiscard]] bool holds_back() const noexcept {
     return must_finish_ || entries_.size() - retired_count_ >= size_max_ || entries_.size() >= 2 * size_max_;
   }
@@ -103,7 +105,8 @@ class coroutine_set {
   bool has_ended_instance_{false};
   std::exception_ptr exception_;
   bool must_finish_{false};
-  // No envelope up to this one overtakes. The mark outlasts a request, so a long backlog is searched only once.
+  // The last envelope that is known to be held back. It is remembered across requests, so that a long backlog is
+  // scanned only once.
   envelope* last_held_{nullptr};
 };
 

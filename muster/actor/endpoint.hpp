@@ -51,7 +51,7 @@ struct send_mode {
 
 /// What is known about a request whose ask has failed. One that was not delivered is safe to repeat.
 enum class request_fate : std::uint8_t { unknown, not_delivered };
-/// Decides what `is_safe_to_repeat` says of the error.
+/// Marks the error as safe to retry if and only if the request was not delivered.
 [[nodiscard]] error with_fate(error cause, request_fate fate) noexcept;
 
 /// A function that passes a message to an endpoint. The endpoint must accept type M. The message may be moved from.
@@ -147,7 +147,7 @@ class endpoint {
     if (target->references_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete target;
   }
 
-  /// For an endpoint that is made without its path, because that is seldom read.
+  /// Computes the path lazily, for endpoints whose path is seldom read.
   [[nodiscard]] virtual const std::string& late_path() const noexcept { return path_; }
 
   const std::string path_;

@@ -79,7 +79,7 @@ class actor_executor {
   /// A turn that runs here must handle only a few messages, call no user code, and schedule its remaining work with
   /// `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
-  /// True if the current turn runs on a sender's thread, inside `execute_here`.
+  /// True if the current turn runs inline: on the sender's thread, inside `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }
   /// Suppose a brief turn A has scheduled a turn B, and B waits to run next on A's thread (see `runnable::is_brief`).
   /// If A has more work to do, A calls this function, which moves B to another thread.
@@ -91,7 +91,7 @@ class actor_executor {
   [[nodiscard]] virtual std::function<instant()> clock_for_senders() const {
     return [this] { return now(); };
   }
-  /// For metrics. An executor without threads has none.
+  /// The metrics of the executor's threads. They are empty if it has no threads.
   [[nodiscard]] virtual actor_kernel::executor_figures thread_figures() const;
   /// How long a blocking turn that is scheduled now will probably take to end, or 0 if no such turn waits for a thread.
   [[nodiscard]] virtual duration blocking_delay() const { return duration{0}; }

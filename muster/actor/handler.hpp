@@ -19,7 +19,7 @@ namespace actor_kernel {
 
 /// Ends the ask with the error. If `reply_to` is null or an actor, `handler_cell` logs it.
 void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const error& cause);
-/// The same for the handler's exception.
+/// Fails the ask with `outcome_unknown` and the text of the handler's exception.
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception);
 
 /// Fails the ask when it is destroyed, unless it was settled. A stop or a restart destroys it with its coroutine.
@@ -124,7 +124,7 @@ void handle_and_answer(Handler& handler, actor_context<M>& self, A&& message, ac
   }
 }
 
-/// Gives one sentence for a handler that is missing or returns the wrong type. Returns whether it is right.
+/// Emits a readable compile error if the handler is missing or returns the wrong type. Returns true if it is valid.
 template <typename Handler, typename M, typename A>
 constexpr bool check_handler() {
   if constexpr (is_call<A>) {

@@ -35,7 +35,7 @@ bool handler_history::refuses(const request_record& request, const message_type*
                               instant now) {
   int passes = 1;
   const entry known = entries_.with([&](std::vector<entry>& entries) {
-    // A start is in vain unless the handler gets a thread in time too.
+    // Starting an instance is useful only if its handler then gets a blocking thread in time too.
     const auto is_blocking_handler = [](const entry& each) { return each.type != nullptr && each.blocking_votes > 0; };
     if (type == nullptr && std::ranges::any_of(entries, is_blocking_handler)) passes = 2;
     return entry_of(entries, type);
@@ -46,7 +46,7 @@ bool handler_history::refuses(const request_record& request, const message_type*
     if (delay * passes > blocking_limit_.of(request, now)) return true;
   }
   const duration timeout = request.time.timeout();
-  // A caller whose whole timeout is shorter than the handlers' time evidently expects other work.
+  // Ignore the recent handler time if it exceeds the whole timeout: this caller evidently expects a cheaper request.
   const duration own_time = known.own_time.at(now) < timeout ? known.own_time.at(now) : duration{0};
   const std::uint32_t call_count = open_calls.load(std::memory_order_relaxed);
   if (call_count == 0) calls_limit_.handle_empty();
@@ -78,7 +78,7 @@ void handler_history::handle_answered(const request_record& request, instant now
   if (call_count != 0 && !has_queued) calls_limit_.handle_empty();
 
   const duration length = now - request.begun_at;
-  // Calls that were made at once have waited at once.
+  // The waits of concurrent calls overlap, so their sum may exceed the handler's duration.
   const duration calls_wait = has_queued ? std::min(nested_wait, length) : duration{0};
   const duration lifetime = request.time.timeout();
   entries_.with([&](std::vector<entry>& entries) {

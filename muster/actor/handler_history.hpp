@@ -11,15 +11,15 @@
 
 namespace muster::actor_kernel {
 
-/// What the handlers of one actor, or of all entities of one kind, have lately needed for each type of request. From
-/// that it judges whether a request could still be answered in time. Thread-safe.
+/// Predicts whether a request can still be answered in time. It uses the recent handler times for each request type, of
+/// one actor or of all entities of one kind. Thread-safe.
 ///
 /// A request is refused for one of three reasons:
 /// - Its handler will need a blocking thread, and the queue for those is too long.
 /// - Its handler will ask other actors, and too many such calls wait in their mailboxes.
 /// - It has waited so long in its own mailbox that the handler would not finish.
 ///
-/// While none of these is in sight, a request is neither judged nor timed.
+/// Requests are checked and timed only while one of these conditions is likely.
 class handler_history {
  public:
   [[nodiscard]] static bool has_waited_long(const request_record& request, instant now) noexcept {
@@ -47,7 +47,8 @@ class handler_history {
   std::atomic<std::uint32_t> open_calls{0};  ///< that the handlers have made; see `ask_origin`
 
  private:
-  /// The shortest of three counts, so that a few slow requests refuse nothing. After a pause it begins anew.
+  /// The minimum of the last three samples, so that a few slow requests cause no load shedding. The samples expire
+  /// after a pause.
   class recent_time {
    public:
     void add(duration sample, instant now, duration lifetime) noexcept;

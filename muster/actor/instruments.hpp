@@ -9,9 +9,9 @@
 
 namespace muster::actor_kernel {
 
-/// What an actor system records about its work; see docs/internals/adr/0043. Thread-safe.
+/// The metrics, trace hooks and overload log of an actor system; see docs/internals/adr/0043. Thread-safe.
 struct instruments {
-  /// No handler will see a message. `receiver` is null for an actor that is not measured, which `path` names then.
+  /// Records a rejected message. If the actor is not measured, `receiver` is null and the log shows `path`.
   void handle_refusal(work_figures* receiver, std::string_view path, request_outcome reason) {
     if (receiver != nullptr) receiver->count(reason);
     if (reason == request_outcome::stopped) return;

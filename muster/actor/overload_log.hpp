@@ -21,7 +21,7 @@ class kernel_state;
 class overload_log {
  public:
   static constexpr duration quiet_time = std::chrono::seconds{5};
-  /// While this many last, a further overload is not logged.
+  /// The most overloads that are tracked at a time. Further ones are not logged.
   static constexpr std::size_t overloads_max = 32;
 
   explicit overload_log(kernel_state& kernel) noexcept : kernel_{kernel} {}

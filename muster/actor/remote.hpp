@@ -32,7 +32,7 @@ class outbound_message {
   [[nodiscard]] virtual const actor_kernel::request_record* request() const { return nullptr; }
   /// The sender's trace, or null.
   [[nodiscard]] virtual const actor_kernel::shared_trace* trace() const { return actor_kernel::trace_here().get(); }
-  /// What `write` would write, if that exists already. It saves a copy.
+  /// The encoded message, if it is already available. Using it instead of `write` saves a copy.
   [[nodiscard]] virtual std::optional<byte_view> encoded() const { return std::nullopt; }
 
  protected:

@@ -7,8 +7,8 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// A send queue holds megabytes, so it does not run empty in this time. And a look costs the path of a message nothing,
-/// unlike a notification from each queue.
+/// How often a waiting sender polls for room. A send queue holds megabytes, so it does not run empty in this time.
+/// Unlike notifications from the queues, polling adds no cost to each message.
 constexpr duration room_check_interval = std::chrono::milliseconds{1};
 
 result<void> no_room() { return fail(errc::timed_out, "the receiver still has no room for further messages"); }

@@ -25,7 +25,7 @@ struct settling_step {
   bool has_found_work{false};
 };
 
-/// It ends with its last owner.
+/// A round ends when the last reference to this object is released.
 struct settling_round {
   settling_round(actor_ref<settling_step> waiter, settling_event at_end) noexcept
       : waiter_{std::move(waiter)}, at_end_{at_end} {}

@@ -19,7 +19,7 @@ namespace muster {
 /// Says to which trace some work belongs, and which span has caused it (W3C Trace Context, level 1). See
 /// docs/guide/observing.md.
 struct trace_context {
-  /// Of a longer `state`, only the entries that fit are passed on.
+  /// If `state` exceeds this size, only the entries that fit are passed on.
   static constexpr std::size_t state_bytes_max = 512;
 
   std::array<std::uint64_t, 2> trace_id{};  ///< the high and the low half; not both 0
@@ -54,7 +54,7 @@ using trace_ptr = boost::intrusive_ptr<const shared_trace>;
 [[nodiscard]] const trace_ptr& trace_here() noexcept;
 /// Null outside a turn.
 [[nodiscard]] trace_ptr* trace_of_turn() noexcept;
-/// That of the newest `thread_scope` that this thread has begun, and that has not ended.
+/// The trace of the newest `thread_scope` that this thread has begun, and that has not ended.
 [[nodiscard]] const trace_ptr& trace_of_thread() noexcept;
 
 /// A `trace_scope` outside a turn. In foreign coroutines, such scopes end in any order and on any thread.

@@ -31,7 +31,7 @@ class scope_list {
     return link != nullptr;
   }
 
-  /// A busy server always has a newer scope than those that end.
+  /// Removes ended scopes from the whole list. On a busy server, they are rarely at its front.
   void sweep() noexcept {
     additions_until_sweep_ = 1;
     for (scope_ptr* link = &newest_; skip_ended(*link); link = &(*link)->older) ++additions_until_sweep_;

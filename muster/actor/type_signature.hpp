@@ -6,11 +6,11 @@
 
 namespace muster::actor_kernel {
 
-/// The program and each of its shared libraries have their own.
+/// The address of this variable identifies a binary: the program and each shared library have their own copy.
 [[gnu::visibility("hidden")]] inline constexpr char this_binary{};
 
-/// By this, a type is recognised in another binary. A shared library with hidden symbols shares no address with its
-/// program.
+/// Identifies a type across binaries. Addresses cannot do that, because a shared library with hidden symbols has its
+/// own copy of each variable.
 struct type_signature {
   const char* binary{nullptr};
   const std::type_info* info{nullptr};  ///< null without RTTI

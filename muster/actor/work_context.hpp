@@ -8,7 +8,8 @@
 
 namespace muster::actor_kernel {
 
-/// For what the code of an actor runs now. A coroutine keeps the one with which it has begun.
+/// The request, trace and instance to which an actor's running code belongs. A coroutine keeps the context in which it
+/// started.
 struct work_context {
   /// The deadline of the call that the code handles, or `instant_never`.
   [[nodiscard]] instant deadline() const noexcept { return request ? request->time.deadline : instant_never; }

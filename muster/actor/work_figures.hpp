@@ -20,7 +20,7 @@
 
 namespace muster::actor_kernel {
 
-/// Counts times by their length.
+/// A histogram of durations.
 struct time_histogram {
   static constexpr std::array<std::int64_t, 16> bounds_us{
       100,     500,     1'000,   2'500,     5'000,     10'000,    25'000,     50'000,
@@ -28,7 +28,7 @@ struct time_histogram {
 
   static constexpr std::size_t bucket_count = bounds_us.size() + 1;
 
-  /// Each has the times up to its bound that no earlier one has. The last has no bound.
+  /// The counts are not cumulative. The last bucket has no upper bound.
   std::array<std::uint64_t, bucket_count> buckets{};
   std::uint64_t sum_ns{0};  ///< 64 bits last for 584 years of waiting
 };
@@ -77,7 +77,7 @@ inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "
 /// Never `no_actor`, which only a router knows.
 [[nodiscard]] ask_outcome outcome_of_ask(const error& cause) noexcept;
 
-/// What has become of this node's asks of one service, singleton or kind of entities. Thread-safe.
+/// Counts the outcomes of this node's asks of one service, singleton or kind of entities. Thread-safe.
 struct ask_figures {
   void count(ask_outcome outcome) noexcept { counters_.local().add(static_cast<std::size_t>(outcome)); }
   /// The argument is an index into `ask_outcome_names`.
@@ -108,7 +108,7 @@ class figure_table {
 
   /// Finds the figures of one kind without the lock. It is a hash table with linear probing that never fills up.
   struct index {
-    /// The place that has this name, or else the free one at which the search has ended, and what it holds.
+    /// Returns the index and content of the slot with this name, or of the free slot at which probing stopped.
     [[nodiscard]] std::pair<std::size_t, Figures*> find(std::string_view name) const noexcept;
 
     std::array<std::atomic<Figures*>, std::bit_ceil(names_max + 2)> places{};

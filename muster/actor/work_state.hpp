@@ -14,14 +14,14 @@
 
 namespace muster::actor_kernel {
 
-/// What an `awaitable` shares with its work. The work writes its `outcome` or `exception` on any thread, and then sends
-/// the `done_signal`. All else happens in the turns of the *owner*, the actor that has started the work.
+/// The state that an `awaitable` shares with its work. The work writes its `outcome` or `exception` on any thread, and
+/// then sends the `done_signal`. All else happens in the turns of the *owner*, the actor that has started the work.
 class work_state {
  public:
   explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.work().generation} {}
 
   [[nodiscard]] cell& owner() const noexcept { return *owner_; }
-  /// True if the instance whose code this actor runs now has started the work.
+  /// True if the work was started by the instance that `candidate` is running now.
   [[nodiscard]] bool belongs_to(cell& candidate) const noexcept {
     return owner_ == &candidate && generation_ == candidate.work().generation;
   }
@@ -29,11 +29,12 @@ class work_state {
   [[nodiscard]] bool is_done() const noexcept { return is_done_; }
   void add_waiter(coroutine_set::position waiter) {
     waiter->awaited = this;
-    // A `trace_scope` stays with its coroutine. The caller to which that returns now gets its own trace back.
+    // A `trace_scope` stays with its coroutine. Control now returns to the coroutine's caller, so restore the caller's
+    // trace.
     waiter->context.trace.swap(owner_->work().trace);
     waiters_.push_back(waiter);
   }
-  /// See `stop_schedule`. A coroutine leaves the question to the work that it awaits itself.
+  /// See `stop_schedule`. If this work is a coroutine, the work that it awaits decides whether it has stalled.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept {
     return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));
   }

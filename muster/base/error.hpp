@@ -61,7 +61,8 @@ struct error {
 };
 
 /// True if this is the error of an `ask` or a `try_tell` whose message has provably reached no handler. So it is false
-/// after a timeout, and for an error that a handler has returned or passed on. The code does not tell.
+/// after a timeout, and for an error that a handler has returned or passed on. The error code alone does not show
+/// whether a retry is safe.
 [[nodiscard]] inline bool is_safe_to_repeat(const error& failure) noexcept { return failure.has_reached_no_handler; }
 
 }  // namespace muster

@@ -40,7 +40,7 @@ struct parsed_target {
   std::vector<std::string> segments;
   std::multimap<std::string, std::string, std::less<>> parameters;
 
-  /// Of a parameter that may be repeated.
+  /// Returns all values of a parameter that may be repeated.
   [[nodiscard]] std::vector<std::string> values_of(std::string_view key) const;
 };
 

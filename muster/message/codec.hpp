@@ -24,7 +24,7 @@ namespace muster {
 template <typename T>
 struct codec;
 
-/// An error is its code and its message. What `is_safe_to_repeat` says of it stays behind.
+/// Encodes an error as its code and its message. The flag for `is_safe_to_repeat` is not sent.
 template <>
 struct codec<error> {
   static void write(const error& value, message::writer& into);

@@ -17,7 +17,8 @@ error codec<error>::read(message::reader& from) {
 }
 
 void message::write_request_time(writer& into, const actor_kernel::request_time& time) {
-  // Clocks differ, so the length travels. A call is encoded at its start.
+  // The nodes' clocks differ, so send the timeout instead of the deadline. A call is encoded when it starts, so the
+  // whole timeout remains.
   if (time.deadline != instant_never) write(into, time.deadline - time.start);
 }
 

@@ -33,8 +33,8 @@ class actor_pool final : public actor_executor {
     /// How many `actor_threads::shared` actors run in parallel, not counting blocked ones. 0: `usable_processors()`.
     std::size_t threads{0};
     std::string name{"actors"};  ///< the prefix of the threads' names
-    /// Lets `tell` run a short turn of the receiving system actor on the caller's thread (the *teller*), so that the
-    /// message need not wait for a pool thread to wake. Messages sent in rapid succession still go to the pool.
+    /// Lets `tell` run a short turn of the receiving system actor inline, on the sender's thread, so that the message
+    /// need not wait for a pool thread to wake. Messages sent in rapid succession still go to the pool.
     bool tellers_help{true};
     /// How many actors with `actor_threads::blocking` can run in parallel. Their threads start on demand.
     std::size_t blocking_threads{64};

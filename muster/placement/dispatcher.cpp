@@ -14,7 +14,7 @@ using tenure = local_actors::tenure;
 
 std::uint8_t depth_of(const erased_message& item) noexcept { return item.request ? item.request->depth : 0; }
 
-/// Its sender must learn of a failure before this node has left.
+/// True if the message's sender must be told of a failure before this node leaves the cluster.
 bool has_waiting_sender(const erased_message& item) noexcept { return item.request || item.is_from_guest(); }
 
 class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
@@ -187,7 +187,8 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
       return *outcome;
     }
   }
-  // Accepted work must be able to end. The coroutines that wait for its asks bound their number.
+  // Nested asks bypass the queue limit, so that accepted work can finish. Their number is bounded by the coroutines
+  // that await them.
   const bool is_nested = depth_of(*item) != 0;
   const bool is_exempt = item->is_from_guest();
   if (!item->has_credit() && !is_nested && !is_exempt && !can_wait(locked, to.key(), encoded.size())) {
@@ -287,7 +288,8 @@ bool dispatcher::try_finish_first(state& locked, message_queue& queue, message_q
     outcome = first.was_local && locked.table.is_leaving(first.to->hashed_key())
                   ? deliver_to_leaving(locked, *first.to, first.item, first.encoded)
                   : try_send(locked, *first.to, first.item, first.encoded);
-    // A member's message would be in the mailbox by now, where it may wait for any time.
+    // Backpressure must not expire a guest's message. A member's message would already be in the mailbox, which has no
+    // time limit.
     if (!outcome && first.item->is_from_guest() && locked.table.remote_owner(first.to->slot()) != nullptr) {
       first.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
     }
@@ -299,7 +301,7 @@ bool dispatcher::try_finish_first(state& locked, message_queue& queue, message_q
 
 void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
   const instant now = setup_.kernel->executor().now();
-  // A move that is under way will end, however long a handler or a backlog takes.
+  // Extend the deadlines during a handoff, which always finishes, however long a handler or a backlog takes.
   if (!queue.empty() && now >= queue.front().deadline && locked.table.keeper_of(queue.front().to->hashed_key())) {
     for (waiting_message& entry : queue)
       entry.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);

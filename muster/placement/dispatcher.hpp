@@ -83,7 +83,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void flush_key(std::string_view key);
   /// Normally the messages of guests wait here until their actor has room, so that no guest can flood another node.
   void set_paces_guests(bool paces_guests);
-  /// Forwards the messages of these guests regardless of that. Returns those guests that have no message left here.
+  /// Forwards the messages of these guests without waiting for room. Returns those guests that have no message left
+  /// here.
   [[nodiscard]] std::set<actor_node> release_guests(const std::set<actor_node>& guests);
   /// Whether a guest's message has arrived since the last call.
   bool take_guest_traffic() noexcept { return has_guest_traffic_.exchange(false); }
@@ -145,7 +146,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     actor_address recipient;               ///< of the latest message to another node; reusing it saves allocations
     std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
     std::map<std::string, message_queue, std::less<>> waiting;
-    /// Those that this node sends or receives. An empty one says that the key's actor must not start here again.
+    /// The backlogs that this node is sending or receiving. An empty backlog means that the key's actor must not start
+    /// here again.
     std::map<std::string, backlog, std::less<>> backlogs;
     std::size_t exempt_count{0};  ///< the messages in `backlogs`, and the exempt ones in `waiting`
     std::size_t waiting_count{0};
@@ -175,7 +177,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   using attempt = std::optional<actor_kernel::tell_outcome>;
   [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                        local_actors::tenure stay);
-  /// For a message that is meant for the actor that leaves. It follows the backlog, if the actor has left one.
+  /// Delivers a message to an actor that is being handed off. If the actor has left a backlog, appends the message to
+  /// it instead.
   [[nodiscard]] static attempt deliver_to_leaving(state& locked, key_endpoint& to, erased_message_ptr& item,
                                                   const bytes& encoded);
   [[nodiscard]] attempt send_to_node(state& locked, const actor_node& node, std::string_view key, erased_message& item,
@@ -187,7 +190,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] bool try_finish_first(state& locked, message_queue& queue, message_queue& finished) const;
   /// Sends or expires the messages of `queue` that need not wait any more. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
-  /// The same for the asks that the actor of a kept key needs.
+  /// Like `flush_queue`, but only for the asks that the actor of a kept key needs.
   void flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const;
   [[nodiscard]] static bool is_needed(const keeper& host, const waiting_message& entry) noexcept;
   static void finish(state& locked, message_queue& queue, message_queue::iterator done,
@@ -206,7 +209,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;
-  /// Only a hint, which spares a message for another node one use of the lock.
+  /// A lock-free hint for each slot. It saves one lock acquisition when a message goes to another node.
   std::array<std::atomic<bool>, slots_max> may_be_local_{};
   std::atomic<bool> has_guest_traffic_{true};  // while this is true, no sender's name is examined
 };

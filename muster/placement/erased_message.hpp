@@ -28,7 +28,7 @@ class erased_message : public actor_kernel::envelope {
   /// Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
-  /// The node from which it has come, or null.
+  /// The node that sent the message, or null for a local message.
   [[nodiscard]] virtual const actor_node* sender() const noexcept { return nullptr; }
   [[nodiscard]] bool is_from_guest() const noexcept {
     return sender() != nullptr && cluster::is_guest_name(sender()->name);

@@ -20,9 +20,9 @@ struct guest_retry {
 using guest_region_message =
     std::variant<cluster::tenant_news, cluster::tenant_absent, cluster::path_answer, proxy_status, guest_retry>;
 
-/// Takes the place of the `region_actor` on a guest, which has no say in moves. It sends all messages to one member
-/// that has the region, its *proxy*, which routes them as its own. They wait while the guest detaches from an earlier
-/// proxy, so that they stay in order, and while there is no host. Internal to this folder.
+/// Takes the place of the `region_actor` on a guest, which takes no part in handoffs. It sends all messages to one
+/// member that has the region, its *proxy*, which routes them as its own. Messages wait while the guest detaches from
+/// an earlier proxy, so that they stay in order, and while there is no host. Internal to this folder.
 class guest_region final : public actor<guest_region_message> {
  public:
   explicit guest_region(std::shared_ptr<dispatcher> region_dispatcher);

@@ -133,7 +133,7 @@ void local_actors::advance_leaving(std::size_t slot) {
   for (auto& [key, actor_entry] : by_slot_[slot]) {
     if (!actor_entry.is_leaving()) continue;
     actor_entry.rules.advance(*actor_entry.actor, due);
-    // Each coroutine gets the whole time.
+    // Each coroutine gets the full `handover_timeout`.
     const instant since =
         std::max(leaving_since_[slot], has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());
     if (now - since < setup_.options.handover_timeout || std::exchange(actor_entry.is_overdue, true)) continue;

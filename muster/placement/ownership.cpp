@@ -23,7 +23,7 @@ void ownership::handle_members(const cluster::member_snapshot& snapshot, const s
     if (member.node == self_) continue;
     peers_.emplace(member.node, former_peers[member.node]).first->second.is_reachable = member.is_reachable;
   }
-  // These stay out of the hash, on which members that cannot read the arbiter must agree too.
+  // The possible owners are not hashed, because members that cannot read the arbiter must compute the same hash.
   for (const actor_node& node : possible_owners) {
     if (!peers_.contains(node)) peers_.emplace(node, former_peers[node]).first->second.is_reachable = false;
   }
@@ -152,7 +152,7 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
   // node has claimed it. All peers must also be reachable, because the claiming node needs their confirmation before it
   // can open the slot.
   slot_set to_close = open_ & ~desired;
-  // So does a node that leaves, because the work of other nodes that leave too may need its actors.
+  // A leaving node also keeps its slots open, because other leaving nodes may still need its actors.
   if (is_host() || (awaits_successor_ && (contested.any() || is_needed_by_peers()))) {
     to_close &= are_all_reachable() ? contested : slot_set{};
   }
@@ -175,7 +175,7 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
 }
 
 void ownership::advance_slots() {
-  // A peer that knew a slot's next owner before the kept keys could send the messages for one key on two ways.
+  // A peer that knew a slot's next owner before the kept keys could send the messages for one key along two routes.
   yielded_ = kept_slots_ & ~stopping_ & (may_change_kept() ? kept_slots_ : yielded_);
   const slot_set desired = is_host() ? share_ : slot_set{};
   slot_set contested;

@@ -63,7 +63,7 @@ class ownership {
   void handle_absent(const actor_node& node);
   /// Call it when all actors of these stopping slots have ended. The slots become free.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
-  /// Of the slots of these keys, only the keys themselves still have actors. Call it only if `may_change_kept`.
+  /// Records that only these keys still have actors in their slots. Call it only if `may_change_kept`.
   void handle_kept(kept_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
@@ -107,7 +107,8 @@ class ownership {
     std::uint64_t confirmed{0};  ///< the latest version of this node's status that it has confirmed
     announcement announced{};
     slot_set kept_slots{};  ///< of `announced.kept`
-    /// Those that it had yielded before its first status came. This node may have sent to their next owner already.
+    /// The slots that the peer had yielded before its first status came. This node may have sent to their next owner
+    /// already.
     slot_set early_slots{};
 
     [[nodiscard]] slot_set contested() const noexcept { return announced.claimed & ~announced.yielded; }

@@ -24,7 +24,7 @@ constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
 /// Most actors stop within this time. The keys of the others are kept, and their list is renewed at this interval.
 constexpr std::chrono::milliseconds review_interval{10};
-/// A guest that hangs delays the stop of its proxy by this time.
+/// How long a proxy that is stopping waits for unresponsive guests.
 constexpr std::chrono::milliseconds guests_timeout{500};
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
 

@@ -65,7 +65,7 @@ class region_actor final : public actor<region_message> {
   void update_host_conditions(context& self, const cluster::tenant_news& update);
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
-  /// Returns true in the same case.
+  /// Returns true if serving the guests gave `core_` new input.
   bool serve_guests(context& self);
   void begin_departure(context& self);
   void start_handover_timer(context& self);
@@ -91,7 +91,7 @@ class region_actor final : public actor<region_message> {
   /// messages.
   enum class departure : std::uint8_t { none, awaits_guests, awaits_successor, settles, serves_peers, hands_over };
   enum class review : std::uint8_t { none, scheduled, due };
-  /// When a node that leaves gives its handover up.
+  /// The deadlines for the handoff of a leaving node.
   struct handover_limit {
     timer_id timer;
     instant hosts_until{};     ///< a node that has started with this one may become a host until then

@@ -19,7 +19,7 @@ struct leftover {
 /// actor's turns apply it. Internal to this folder.
 class residence final : public actor_kernel::tenure {
  public:
-  /// It only rises.
+  /// The progress of the actor's handoff. It never returns to an earlier stage.
   enum class stage : std::uint8_t {
     stays,
     finishes,    ///< it handles all messages for its key, and stops when it has no work left
@@ -34,11 +34,12 @@ class residence final : public actor_kernel::tenure {
 
   [[nodiscard]] stage current() const noexcept { return stage_.load(); }
   void advance(actor_kernel::cell& actor, stage next);
-  /// Its coroutines may need it to serve the asks of this depth and deeper ones. The result is 0 if they need none.
+  /// The actor's coroutines may need the actor to serve the asks of this depth and deeper ones. The result is 0 if they
+  /// need none.
   [[nodiscard]] std::uint8_t needed_depth() const noexcept { return needed_depth_.load(std::memory_order_relaxed); }
-  /// When it has last begun a message for its key, since it knows that it moves.
+  /// When the actor last began a message for its key. Recorded only during a handoff.
   [[nodiscard]] instant last_begun_at() const noexcept { return last_begun_at_.load(std::memory_order_relaxed); }
-  // These two need an actor that has ended.
+  // Call these two functions only after the actor has stopped.
   [[nodiscard]] std::size_t lost_coroutines() const noexcept { return lost_coroutines_; }
   [[nodiscard]] std::vector<leftover> take_leftovers() noexcept { return std::move(leftovers_); }
 

@@ -18,7 +18,7 @@ inline constexpr std::string_view singleton_key = "instance";
 
 /// The parts of a `region` that never change. A region manages one singleton or one kind of entities on this node.
 struct region_setup {
-  /// For a message that has not reached a mailbox.
+  /// Counts a message that was rejected before it reached a mailbox.
   void record_refusal(request_outcome reason) const;
 
   std::shared_ptr<actor_kernel::kernel_state> kernel;

@@ -28,7 +28,7 @@ class process_executor final : public actor_executor {
     paused_until_ = end;
   }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
-  /// Nothing runs until `thaw`. That is how a killed process looks, whose actors must still be destroyed in the end.
+  /// Nothing runs until `thaw`. This simulates a killed process, whose actors must still be destroyed later.
   void freeze() noexcept { is_frozen_ = true; }
   void thaw();
   /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.

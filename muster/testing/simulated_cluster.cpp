@@ -12,7 +12,7 @@ simulated_cluster::simulated_cluster(std::in_place_t, program on_start, simulati
       random_{options.seed},
       network_{std::make_shared<sim::process_executor>(clock_, /*seed=*/0), random_()} {}
 
-// It delegates, so that the destructor runs if the program throws.
+// This constructor delegates to another, so that the destructor runs if the program throws.
 simulated_cluster::simulated_cluster(const std::vector<std::string>& names, program on_start,
                                      simulation_options options)
     : simulated_cluster{std::in_place, std::move(on_start), std::move(options)} {

@@ -74,7 +74,7 @@ class simulated_cluster {
 
   /// Starts a node with a new name.
   void add(const std::string& name);
-  /// The same for a guest.
+  /// Starts a guest with a new name.
   void add_guest(const std::string& name);
   /// As `kill -9`: the node's actors run no more, not even `on_stop`, and its peers see their connections break.
   void kill(std::string_view name);

@@ -7,8 +7,8 @@
 
 namespace muster::actor_kernel {
 
-/// While it lives, the thread that has made it keeps a few freed blocks of each small size. An ask needs nine blocks
-/// for a microsecond, and the general allocator takes five times as long for each. Any thread may free any block.
+/// A per-thread cache of small memory blocks, used by the thread that constructs it. An ask needs nine short-lived
+/// blocks, and the general allocator is five times slower. Any thread may free any block.
 class block_cache {
  public:
   block_cache() noexcept;
@@ -40,7 +40,7 @@ struct short_lived {
   static void operator delete(void* block, std::align_val_t alignment) noexcept { ::operator delete(block, alignment); }
 };
 
-/// The same for the nodes of a container.
+/// An allocator that takes a container's nodes from the `block_cache`.
 template <typename T>
 struct short_lived_allocator {
   using value_type = T;

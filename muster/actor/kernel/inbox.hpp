@@ -25,7 +25,7 @@ class inbox {
   void put_next(std::unique_ptr<envelope> item, const coroutine_set* coroutines) noexcept;
 
   void hold(std::unique_ptr<envelope> item) { held_.push_back(std::move(item)); }
-  /// The held envelopes come next.
+  /// Moves the held envelopes back to the front of the inbox.
   void release(const coroutine_set* coroutines) noexcept;
   [[nodiscard]] std::vector<std::unique_ptr<envelope>> take_held() noexcept { return std::move(held_); }
 

@@ -14,10 +14,12 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// An endless loop must not keep a retired object for ever. This time follows the deadlines of its requests.
+/// How long a retired object may live after the last deadline of its requests. Without a limit, an endless loop would
+/// keep it alive.
 constexpr duration retirement_max = std::chrono::minutes{1};
 
-/// Takes the entries out first, because their messages have destructors of the user.
+/// Extracts the entries of one generation, or of all. They are not erased in place, because the destructors of their
+/// messages are user code.
 template <typename Map>
 Map take_generation(Map& all, std::optional<std::uint64_t> only) {
   if (!only) return std::exchange(all, {});

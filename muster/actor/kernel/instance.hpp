@@ -36,17 +36,17 @@ class instance {
 
   [[nodiscard]] void* object() const noexcept { return object_.get(); }
   void set_object(object_ptr made) noexcept { object_ = std::move(made); }
-  /// The one clean-up. It destroys the coroutines, cancels the timers and watches, and asks the children to stop: those
-  /// of one retired generation, or else all. Returns the number of coroutines.
+  /// Destroys the coroutines, cancels the timers and watches, and asks the children to stop. If `retired` is set, only
+  /// that generation is affected. Returns the number of coroutines.
   std::size_t clean_up(std::optional<std::uint64_t> retired = {}) noexcept;
   /// Cleans up, and destroys the object.
   void end() noexcept;
   /// The object gets no more messages, and ends with its last coroutine.
   void retire();
   void end_idle_retired() noexcept;
-  /// Makes way for the next object.
+  /// Advances the generation before the next object is created.
   void next_generation() noexcept { generation_.store(generation() + 1, std::memory_order_relaxed); }
-  /// That of the newest object. Any thread may call it.
+  /// The generation of the newest object. Any thread may call it.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_.load(std::memory_order_relaxed); }
   /// False if that object has ended, so that the answers meant for it are dropped.
   [[nodiscard]] bool has_generation(std::uint64_t wanted) const noexcept;

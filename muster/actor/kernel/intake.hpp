@@ -11,7 +11,8 @@
 
 namespace muster::actor_kernel {
 
-/// Keeps the books of an actor's messages: which may enter its mailbox and which may begin, and the figures about both.
+/// Admission control for one actor. It decides which messages may enter the mailbox and which may reach a handler, and
+/// records their metrics.
 class intake {
  public:
   intake(cell& owner, const spawn_options& options, std::shared_ptr<handler_history> history,
@@ -23,7 +24,7 @@ class intake {
 
   // --- from any thread ---
 
-  /// That of the mailbox, or 0 if it has none.
+  /// The capacity of the mailbox, or 0 if it is unbounded.
   [[nodiscard]] std::size_t capacity() const noexcept { return capacity_; }
   [[nodiscard]] bool has_room() const noexcept {
     return capacity_ == 0 || queued_count_.load(std::memory_order_relaxed) < capacity_;
@@ -40,7 +41,7 @@ class intake {
   [[nodiscard]] bool try_enter(request_record& request);
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
-  /// The ask fails with the reason, so its sender has nothing left to do.
+  /// Fails the request's ask, and returns `accepted` so that the sender does not report the failure again.
   tell_outcome refuse_overloaded(const envelope& item);
   /// A message leaves the mailbox. Then call `try_begin` or `reject_leftover`, unless it goes to another actor.
   void handle_left(envelope& item) noexcept {

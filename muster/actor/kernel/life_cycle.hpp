@@ -24,7 +24,7 @@ enum class life_stage : std::uint8_t {
 /// How urgently others have asked the actor to stop. Only a renewal lowers it.
 enum class stop_order : std::uint8_t { none, drained, without_waiting, now };
 
-/// What the last instance has done, as far as that decides whether another may follow.
+/// How the last instance ended. This affects whether another instance may start.
 enum class last_act : std::uint8_t { none, quit, failed_start };
 
 enum class life_event : std::uint8_t {

@@ -13,7 +13,7 @@
 namespace muster::actor_kernel {
 namespace {
 
-// What an actor does when it handles no message.
+// Names in the log for the operations that are not messages.
 constexpr message_type signal_operation{"a signal", {}};
 constexpr message_type drained_operation{"on_drained", {}};
 constexpr message_type start_operation{"its start", {}};

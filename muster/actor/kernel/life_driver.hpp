@@ -46,11 +46,11 @@ class life_driver {
 
   // --- from the actor's turns ---
 
-  /// Others may read it after the actor's end.
+  /// Other threads may read the life cycle once the actor has stopped.
   [[nodiscard]] const life_cycle& cycle() const noexcept { return cycle_; }
   void quit() noexcept { apply(life_event::quit); }
   void handle_order(stop_order order);
-  /// Returns false if the timer is the instance's.
+  /// Ends the backoff if this is the backoff timer. Returns false for any other timer.
   [[nodiscard]] bool try_end_backoff(std::uint64_t timer_number) noexcept;
 
   /// True if `advance` has nothing to do.
@@ -60,9 +60,9 @@ class life_driver {
   [[nodiscard]] step advance() noexcept;
   /// Delivers, holds or discards an envelope.
   void handle(std::unique_ptr<envelope> item) noexcept;
-  /// Returns whether the instance has got the call.
+  /// Returns true if `on_drained` was called.
   bool call_on_drained() noexcept;
-  /// The actor has nothing left in its mailbox. Returns true if it stops therefore.
+  /// Called when the mailbox is empty. Returns true if that makes the actor stop.
   [[nodiscard]] bool stops_when_idle() noexcept { return tenure_ && try_wind_up(); }
 
  private:
@@ -88,7 +88,7 @@ class life_driver {
   [[nodiscard]] bool handle_failure(const message_type& operation, std::string_view cause);
 
   void start() noexcept;
-  /// After a restart, a retirement or a renewal.
+  /// Prepares for the next instance after a restart, a retirement or a renewal.
   void make_way(life_event event) noexcept;
   void begin_stop() noexcept;
   void report_lost_coroutines(std::size_t count) const noexcept;

@@ -23,7 +23,7 @@ class tenure {
   tenure& operator=(const tenure&) = delete;
   virtual ~tenure() = default;
 
-  /// For each envelope that an instance could get now.
+  /// Decides whether an envelope is delivered now or held. Called only while an instance accepts messages.
   [[nodiscard]] virtual verdict judge(cell& actor, const envelope& item) = 0;
   /// A message has become the actor's current work.
   virtual void handle_begun(cell& actor) = 0;
