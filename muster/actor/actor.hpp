@@ -94,7 +94,9 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// The time until `deadline`, as the timeout of a further `ask`. Without a deadline it is `default_ask_timeout`.
   [[nodiscard]] duration time_left() const;
   /// True if this turn runs on the sender's thread, inside `tell` (see `spawn_options::is_brief`).
-  [[nodiscard]] bool is_at_teller() const noexcept;
+  [[nodiscard]] bool is_running_inline() const noexcept;
+  /// Another name for `is_running_inline`.
+  [[nodiscard]] bool is_at_teller() const noexcept { return is_running_inline(); }
   /// Writes to the actor system's log.
   void write(const event& entry) const;
 

@@ -135,7 +135,7 @@ tell_outcome cell::push(std::unique_ptr<envelope> item, send_mode mode) {
   if (const trace_ptr& trace = trace_here()) item->trace = trace;
   meter().handle_entering(*item, *this);
   // Read the message's type before the push: afterwards another thread may own the envelope.
-  const bool may_run_inline = suits_tellers() && item->type()->may_run_inline;
+  const bool may_run_inline = can_run_inline() && item->type()->may_run_inline;
   const mailbox::push_result outcome = mailbox_.push(*item);
   if (outcome == mailbox::push_result::closed) {
     meter().handle_left(*item, *this);
@@ -186,7 +186,7 @@ void cell::publish_unhandled(const message_type& type) {
 // `return executor_.execute(*this)` yields: it ends this turn and schedules the next.
 void cell::run() noexcept {
   const running_scope scope{*this};
-  const bool runs_inline = is_at_teller();
+  const bool runs_inline = is_running_inline();
   std::size_t budget = runs_inline ? std::min(batch_max_, inline_batch_max) : batch_max_;
   while (true) {
     // A turn that runs inside `tell` never starts or stops the actor. A later turn on the executor does that.

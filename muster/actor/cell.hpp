@@ -110,7 +110,7 @@ class cell : public endpoint, public runnable {
 
   void run() noexcept final;
   /// True if the current turn runs inline: on the sender's thread, inside `tell`.
-  [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
+  [[nodiscard]] bool is_running_inline() const noexcept { return can_run_inline() && executor_.is_running_inline(); }
   /// The actor whose turn runs on this thread, or 0.
   [[nodiscard]] static actor_incarnation running_here() noexcept;
   [[nodiscard]] work_context& work() noexcept { return work_; }

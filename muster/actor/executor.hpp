@@ -40,7 +40,9 @@ class runnable {
   /// run the first of them on A's thread, right after A.
   [[nodiscard]] bool is_brief() const noexcept { return kind_ == turn_kind::system || kind_ == turn_kind::brief; }
   /// True if this runnable's turns may run on a sender's thread, inside `tell`: see `actor_executor::execute_here`.
-  [[nodiscard]] bool suits_tellers() const noexcept { return kind_ == turn_kind::system; }
+  [[nodiscard]] bool can_run_inline() const noexcept { return kind_ == turn_kind::system; }
+  /// Another name for `can_run_inline`.
+  [[nodiscard]] bool suits_tellers() const noexcept { return can_run_inline(); }
 
   /// The next runnable in the executor's queue. The executor owns this field from `execute` until the turn begins.
   runnable* queued_next{nullptr};
@@ -74,12 +76,14 @@ class actor_executor {
   /// Like `execute`, for the first turn of an actor. If many come in a row, the executor may let them gather for a
   /// moment.
   virtual void execute_first(runnable& work) { execute(work); }
-  /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
-  /// true. The first runnable that `work` schedules may run inside this call too, if its `suits_tellers()` is true.
+  /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.can_run_inline()` must be
+  /// true. The first runnable that `work` schedules may run inside this call too, if its `can_run_inline()` is true.
   /// A turn that runs here must handle only a few messages, call no user code, and schedule its remaining work with
   /// `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
   /// True if the current turn runs inline: on the sender's thread, inside `execute_here`.
+  [[nodiscard]] bool is_running_inline() const noexcept { return is_at_teller(); }
+  /// Implements `is_running_inline`. Override it together with `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }
   /// Suppose a brief turn A has scheduled a turn B, and B waits to run next on A's thread (see `runnable::is_brief`).
   /// If A has more work to do, A calls this function, which moves B to another thread.

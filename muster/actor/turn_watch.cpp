@@ -44,7 +44,7 @@ turn_watch::watched_thread::~watched_thread() {
 }
 
 turn_watch::scope::scope(cell& actor, const message_type& operation) noexcept
-    : thread_{actor.suits_tellers() ? nullptr : this_watched_thread} {
+    : thread_{actor.can_run_inline() ? nullptr : this_watched_thread} {
   if (thread_ == nullptr) return;
   thread_->note(operation);
   thread_->actor_.store(&actor, std::memory_order_release);

@@ -324,8 +324,8 @@ duration actor_context<M>::time_left() const {
 }
 
 template <typename M>
-bool actor_context<M>::is_at_teller() const noexcept {
-  return cell_.is_at_teller();
+bool actor_context<M>::is_running_inline() const noexcept {
+  return cell_.is_running_inline();
 }
 
 template <typename M>

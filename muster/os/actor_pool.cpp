@@ -66,7 +66,9 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
 }
 
 actor_pool::actor_pool(const options& settings, std::size_t threads)
-    : thread_count_{threads}, tellers_help_{settings.tellers_help}, parts_{std::make_unique<parts>(*this, settings)} {
+    : thread_count_{threads},
+      allows_inline_turns_{settings.tellers_help},
+      parts_{std::make_unique<parts>(*this, settings)} {
   parts_->monitor.start(parts_->shared, parts_->watch, settings.name + "-time");
 }
 
@@ -97,7 +99,7 @@ void actor_pool::execute_first(runnable& turn) {
 }
 
 void actor_pool::execute_here(runnable& turn) {
-  if (!tellers_help_ || !turn_chain::record_send()) return execute(turn);
+  if (!allows_inline_turns_ || !turn_chain::record_send()) return execute(turn);
   int chain_length = 0;
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);

@@ -81,7 +81,7 @@ class actor_pool final : public actor_executor {
   void submit(runnable& turn);
 
   const std::size_t thread_count_;
-  const bool tellers_help_;
+  const bool allows_inline_turns_;
   const std::unique_ptr<parts> parts_;
 };
 

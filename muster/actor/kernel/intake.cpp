@@ -39,7 +39,7 @@ tell_outcome intake::refuse_stopped(const message_type& type, on_refusal refusal
 bool intake::try_begin_observed(envelope& item) {
   const request_ptr& request = item.request;
   // Brief system actors are not traced or measured, because their work for one message serves many senders.
-  if ((item.trace || meter_.shared() != nullptr) && !item.is_encoded && !owner_.suits_tellers()) {
+  if ((item.trace || meter_.shared() != nullptr) && !item.is_encoded && !owner_.can_run_inline()) {
     owner_.work().trace = std::move(item.trace);
     owner_.work().run = new handler_run{
         owner_, {*item.type(), meter_.shared(), item.queued_at, request ? request->time.deadline : instant_never}};
