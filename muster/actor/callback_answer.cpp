@@ -32,10 +32,12 @@ class owed_callback {
 
  private:
   void report(std::string_view cause) const {
-    kernel_->write(event{severity::error, "function_of_user_failed"}
-                       .with("node", kernel_->node().name)
-                       .with("doing", callback_operation.log_name)
-                       .with("cause", cause));
+    kernel_->write(
+        event{severity::error, "function_of_user_failed"}
+            .with("node", kernel_->node().name)
+            .with("doing", callback_operation.log_name)
+            .with("cause", cause)
+            .with("message", "the callback of an ask threw an exception, which was ignored; fix the callback"));
   }
 
   std::shared_ptr<kernel_state> kernel_;

@@ -33,7 +33,7 @@ void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, co
   } catch (const std::exception& thrown) {
     fail_ask(thrown.what());
   } catch (...) {
-    fail_ask("an exception that is no std::exception");
+    fail_ask("an exception that is not a std::exception");
   }
 }
 

@@ -27,7 +27,8 @@ void handler_run::call_hook(const Hook& hook) noexcept {
     actor_.write(event{severity::error, "function_of_user_failed"}
                      .with("node", actor_.node().name)
                      .with("doing", "a hook of a trace")
-                     .with("cause", cause));
+                     .with("cause", cause)
+                     .with("message", "a trace hook threw an exception, so a span may be missing; fix the hook"));
   };
   // A hook may send its span to an actor. With a trace, that message would call the hook again.
   const trace_scope untraced{trace_ptr{}};

@@ -313,7 +313,12 @@ void kernel_state::give_up(duration timeout) {
       fmt::format("in the actor system '{}', {} of the actors did not stop within {} ms: {}", options_.name,
                   busy.size(), std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count(), names)};
   directory_.with([&](directory& locked) { locked.stop_failure = std::move(timeout_error); });
-  write(event{severity::error, "actors_given_up"}.with("system", options_.name).with("actors", names));
+  write(event{severity::error, "actors_given_up"}
+            .with("system", options_.name)
+            .with("actors", names)
+            .with("message",
+                  "these actors did not stop within the shutdown timeout, so their queued messages are dropped; look "
+                  "for a blocked handler"));
   for (const auto& target : busy) {
     target->life().give_up();
   }

@@ -40,7 +40,10 @@ std::unique_ptr<event> log_relay::pop_event() {
     if (locked.queue.empty()) {
       if (locked.lost_count == 0) return nullptr;
       return std::make_unique<event>(
-          event{severity::warning, "log_events_lost"}.with("count", std::exchange(locked.lost_count, 0)));
+          event{severity::warning, "log_events_lost"}
+              .with("count", std::exchange(locked.lost_count, 0))
+              .with("message",
+                    "events were dropped because the log could not keep up; log less, or to a faster destination"));
     }
     auto first = std::make_unique<event>(std::move(locked.queue.front()));
     locked.queue.pop_front();

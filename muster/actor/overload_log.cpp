@@ -33,7 +33,10 @@ void overload_log::handle_refusal(std::string_view kind, std::string_view name, 
   kernel_.write(event{severity::warning, "overload_began"}
                     .with("kind", kind)
                     .with("name", name)
-                    .with("reason", to_string(reason)));
+                    .with("reason", to_string(reason))
+                    .with("message",
+                          "the receiver cannot keep up and is rejecting messages; add instances, speed up its "
+                          "handlers, or send less"));
   set_alarm(std::move(overloaded), now);
 }
 
@@ -55,7 +58,8 @@ void overload_log::handle_alarm(const receiver& overloaded) {
                     .with("kind", overloaded.first)
                     .with("name", overloaded.second)
                     .with("lasted", to_duration_text(lasted))
-                    .with("refused", current.refused_count));
+                    .with("refused", current.refused_count)
+                    .with("message", "the receiver is no longer rejecting messages"));
 }
 
 }  // namespace muster::actor_kernel

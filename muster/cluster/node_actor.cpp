@@ -88,7 +88,7 @@ void node_actor::receive(context& self, node_message message) {
   // `handle_urgent` may call user code, so skip it while this actor runs inside `tell`, on the sender's thread. No
   // urgent input is missed: a `wake_up` message follows it, and this actor handles that message on a thread of the
   // pool.
-  if (!self.is_at_teller()) handle_urgent(self);
+  if (!self.is_running_inline()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
   if (unpolled_bytes_ >= unpolled_bytes_max) poll_core(self);
   // Have `on_drained` poll the core. A `wake_up` does not need that, because `handle_urgent` has polled if necessary.

@@ -38,8 +38,8 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
     next = current_chain.successor;
     // A turn that schedules itself wants the queued turns to go first.
     length = next == current_chain.running ? length_max : length + 1;
-    // `suits_tellers` is true only for system turns, which may run on any kind of thread.
-  } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->suits_tellers()));
+    // `can_run_inline` is true only for system turns, which may run on any kind of thread.
+  } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->can_run_inline()));
   current_chain = outer;
   return next;
 }
@@ -60,7 +60,7 @@ bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
   if (current_chain.pool != pool || current_chain.successor != nullptr) return false;
   // A turn that schedules itself is about to end, like a brief one.
   if (!current_chain.is_brief && current_chain.running != &turn) return false;
-  if (current_chain.is_on_sender ? !turn.suits_tellers() : needs_separate_thread(turn)) return false;
+  if (current_chain.is_on_sender ? !turn.can_run_inline() : needs_separate_thread(turn)) return false;
   current_chain.successor = &turn;
   return true;
 }

@@ -43,7 +43,7 @@ std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t rea
     return fmt::format("it reaches {} of the {} members that members_min and a majority of the seeds require",
                        reachable_count, needed_count);
   }
-  if (!members.serves) return "it is not sure of a majority of the members; see cluster.keep-majority";
+  if (!members.serves) return "it cannot confirm that it reaches a majority of the members; see cluster.keep-majority";
   if (!update.arbiter_obstacle.empty()) return update.arbiter_obstacle;
   return update.lease ? "" : "too few members have answered its pings lately";
 }
@@ -218,7 +218,9 @@ void region_actor::handle(context& self, const actor_ended& notice) {
   self.write(
       event{severity::warning, "not_hosting"}
           .with("name", setup_.name)
-          .with("why", fmt::format("the singleton has failed to start here {} times in a row", failed_starts_max)));
+          .with("why", fmt::format("the singleton has failed to start here {} times in a row", failed_starts_max))
+          .with("message",
+                "this node leaves the singleton to other hosts for now; see the actor_failed events for the cause"));
 }
 
 void region_actor::handle(context& self, region_timer timer) {
@@ -250,7 +252,10 @@ void region_actor::handle(context& self, region_timer timer) {
       self.write(event{severity::warning, "handover_timed_out"}
                      .with("name", setup_.name)
                      .with("actors", dispatcher_->actor_count())
-                     .with("waiting", dispatcher_->waiting_count()));
+                     .with("waiting", dispatcher_->waiting_count())
+                     .with("message",
+                           "this node is leaving before its handoff has finished, so messages may be lost; look for a "
+                           "blocked handler, or raise handover_timeout"));
       return;
   }
 }
@@ -322,7 +327,12 @@ void region_actor::warn_of_destroyed_coroutines(context& self) {
   const std::uint64_t total = dispatcher_->figures().destroyed_coroutines;
   const std::uint64_t count = total - std::exchange(reported_coroutines_, total);
   if (count == 0) return;
-  self.write(event{severity::warning, "coroutines_destroyed"}.with("name", setup_.name).with("count", count));
+  self.write(event{severity::warning, "coroutines_destroyed"}
+                 .with("name", setup_.name)
+                 .with("count", count)
+                 .with("message",
+                       "a handoff, a shutdown or an expired lease cancelled waiting coroutines; unless they were long "
+                       "polls, check what they awaited, or raise handover_timeout"));
 }
 
 void region_actor::start_singleton(context& self) {
@@ -341,7 +351,10 @@ void region_actor::warn_if_stalled(context& self) {
   if (stalled_for_ != stall_warning_delay) return;
   self.write(event{severity::warning, "placement_stalled"}
                  .with("name", setup_.name)
-                 .with("awaited", fmt::format("{}", fmt::join(awaited_peers, ","))));
+                 .with("awaited", fmt::format("{}", fmt::join(awaited_peers, ",")))
+                 .with("message",
+                       "this node cannot start the singleton or entities until the awaited members respond; check the "
+                       "network to them, and look for a blocked actor there"));
 }
 
 std::string region_actor::obstacle() const {
@@ -352,7 +365,7 @@ std::string region_actor::obstacle() const {
   }
   if (!obstacle_.of_node.empty() || core_.is_admitted()) return obstacle_.of_node;
   if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
-    return fmt::format("it lacks the consent of {}", fmt::join(awaited, ", "));
+    return fmt::format("it is waiting for confirmation from {}", fmt::join(awaited, ", "));
   }
   return "it does not reach all seeds, so it waits for cluster.majority-delay";
 }
@@ -363,7 +376,12 @@ void region_actor::warn_of_obstacle(context& self) {
   if (current.empty()) obstacle_.last_logged.clear();
   if (obstacle_.lasted < stall_warning_delay || current == obstacle_.last_logged) return;
   obstacle_.last_logged = std::move(current);
-  self.write(event{severity::warning, "not_hosting"}.with("name", setup_.name).with("why", obstacle_.last_logged));
+  self.write(event{severity::warning, "not_hosting"}
+                 .with("name", setup_.name)
+                 .with("why", obstacle_.last_logged)
+                 .with("message",
+                       "this node cannot run the singleton or entities now, so their messages wait unless another node "
+                       "runs them"));
 }
 
 bool region_actor::has_handed_over(instant now) const {

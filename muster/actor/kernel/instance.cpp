@@ -94,12 +94,16 @@ void instance::end() noexcept {
 void instance::retire() {
   const instant now = owner_.now();
   const instant last_deadline = std::max(coroutines().retire(generation(), std::move(object_)), now);
-  set_timer(
-      deadline_after(last_deadline, retirement_max) - now, /*period=*/duration{0},
-      make_signal(lane::overtakes, [this, retired = generation()](const cell& actor) {
-        const std::size_t count = clean_up(retired);
-        actor.write(event{severity::warning, "coroutines_destroyed"}.with("name", actor.path()).with("count", count));
-      }));
+  set_timer(deadline_after(last_deadline, retirement_max) - now, /*period=*/duration{0},
+            make_signal(lane::overtakes, [this, retired = generation()](const cell& actor) {
+              const std::size_t count = clean_up(retired);
+              actor.write(event{severity::warning, "coroutines_destroyed"}
+                              .with("name", actor.path())
+                              .with("count", count)
+                              .with("message",
+                                    "coroutines of a failed actor instance did not finish in time and were cancelled; "
+                                    "look for an endless loop or wait"));
+            }));
 }
 
 void instance::end_idle_retired() noexcept {

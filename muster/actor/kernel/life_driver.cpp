@@ -154,6 +154,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
   line.with("actor", owner_.address()).with("type", actor_type_).with("doing", operation.log_name).with("cause", cause);
   line.with("then", restarts || is_of_retired ? "restart" : "stop");
   if (!owner_.measured_key().empty()) line.with("key", owner_.measured_key());
+  line.with("message", "the actor threw an exception; fix the cause, or catch the exception in the actor");
   owner_.write(line);
   if (is_of_retired || !cycle_.is_alive()) return is_of_retired;
 
@@ -279,7 +280,12 @@ void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
   while (root->parent_) root = &root->parent_->life();
   // Thousands of entities may lose theirs at once, so their region reports the sum.
   if (root->tenure_) return root->tenure_->count_lost_coroutines(count);
-  owner_.write(event{severity::warning, "coroutines_destroyed"}.with("name", owner_.path()).with("count", count));
+  owner_.write(event{severity::warning, "coroutines_destroyed"}
+                   .with("name", owner_.path())
+                   .with("count", count)
+                   .with("message",
+                         "the actor had to stop, so its waiting coroutines were cancelled; unless they were long "
+                         "polls, check what they awaited"));
 }
 
 bool life_driver::may_renew() const {
