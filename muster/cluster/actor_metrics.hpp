@@ -8,7 +8,7 @@ class kernel_state;
 
 namespace muster::cluster {
 
-/// The part of `node::metrics` about an actor system's requests and threads. Internal to this folder.
+/// Writes the metrics of an actor system's requests and threads, for `node::metrics`. Internal to this folder.
 void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel);
 
 }  // namespace muster::cluster

@@ -70,7 +70,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
     next_write_ = arbiter::record{record_.version, to_text(*next)};
     refresh();
   } else if (!std::exchange(failure_, {}).empty()) {
-    // Only now, because an arbiter may answer reads and refuse writes.
+    // Report the recovery only now, because an arbiter may answer reads but reject writes.
     log_.emplace_back(severity::info, "roster_available");
   }
 }

@@ -28,7 +28,7 @@ class arbitration {
 
   arbitration(duration lease, prng& random) noexcept : lease_{lease}, random_{random} {}
 
-  /// Says who this node is and whether it wants a lease. A change of either ends its lease.
+  /// Sets this node's identity and whether it wants a lease. A change of either ends the current lease.
   void handle_self(const actor_node& self, bool wants_lease, instant now);
   void handle_reachable(std::set<actor_node> members);
   /// The node has stopped its actors for good, so its entry can go at once. It must not want a lease again.

@@ -71,7 +71,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     if (guests::quota* const limit = quota()) limit->release(content_.size());
     if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
     const arrivals& owner = *to_->owner;
-    // Without room the ask fails at its timeout.
+    // If the queue of dead letters is full, drop this one. Its ask then fails at the timeout.
     if (owner.dead_bytes_->load(std::memory_order_relaxed) > owner.state_->arrived_bytes_max) return;
     counted_bytes counted{owner.dead_bytes_, content_.size()};
     auto release = [to = to_, content = std::move(content_), counted = std::move(counted)] {

@@ -22,7 +22,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   [[nodiscard]] static result<std::shared_ptr<arrivals>> make(actor_system& system, std::shared_ptr<node_state> state,
                                                               std::shared_ptr<const inbound_codecs> codecs);
 
-  /// What the messages of one type from one node to one actor share.
+  /// The state shared by all messages of one type from one node to one actor.
   struct destination;
 
   /// Returns null for a message that is not decoded in its receiver's turn: use `decode_here`. `link` carries the
@@ -32,13 +32,14 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
                                                                   actor_node old_peer = {}) const;
   [[nodiscard]] static std::unique_ptr<actor_kernel::undecoded_message> make_message(
       std::shared_ptr<const destination> to, byte_view content, bool has_credit, instant arrival);
-  /// Takes `item`, unless it fails. `receiver` may be null.
+  /// Puts `item` into the receiver's mailbox. On failure, the caller keeps `item`. `receiver` may be null.
   [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::endpoint* receiver,
                                                       std::unique_ptr<actor_kernel::undecoded_message>& item) const;
-  /// For the library's own messages, whose codecs are quick, and for those without a codec.
+  /// Decodes on the calling thread. Use it for the library's messages, whose codecs are fast, and for messages without
+  /// a codec.
   [[nodiscard]] std::optional<delivery_failure> decode_here(const actor_address& to, std::string_view name,
                                                             byte_view content) const;
-  /// All of the above, for a message that has come without a link.
+  /// Delivers a message that has arrived without a link, using `offer` or `decode_here`.
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, const delivery& incoming) const;
   /// Another node asks to stop this actor.
   void stop(const actor_address& target, stop_when when) const;
@@ -64,8 +65,8 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   const std::shared_ptr<std::atomic<std::size_t>> dead_bytes_;  // of the dead letters that wait for `decoder_actor_`
 };
 
-/// A stand-in for the type of a message of which only the name is known. It lives as long as the process. Peers can
-/// send any name, so a new one gets a general stand-in if `count_max` are kept already.
+/// Returns a placeholder type for a message of which only the name is known. It lives as long as the process. Peers can
+/// send any name, so once `count_max` placeholders exist, new names share a generic one.
 [[nodiscard]] const actor_kernel::message_type& type_named(std::string_view name, std::size_t count_max);
 
 }  // namespace muster::cluster

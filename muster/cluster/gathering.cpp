@@ -9,7 +9,8 @@
 namespace muster::cluster {
 namespace {
 
-/// How long the other seeds have after the first, and how often a late member is greeted.
+/// How long to wait for the other seeds after the first has answered. Also the interval between greetings to a late
+/// member.
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
 constexpr int transfer_factor = 5;
@@ -51,7 +52,8 @@ void gathering::handle_reachable(const gossip::origin_id& member) {
 }
 
 void gathering::handle_greeting(const gossip::origin_id& member, gossip::version version) {
-  // The first version counts, or a member that keeps registering would never be done.
+  // Wait only for the first version that a member reports. Otherwise the wait for a member that keeps registering would
+  // never end.
   if (const auto found = members_.find(member); found != members_.end() && !found->second) found->second = version;
 }
 

@@ -25,7 +25,7 @@ class gathering {
  public:
   gathering(const options& settings, std::string_view own_address, instant now);
 
-  /// The process at this address has sent its members.
+  /// The process at this address has sent its member list.
   void handle_answer(std::string_view address, instant seed_wait_end);
   /// No answer is to be expected from this address.
   void drop_seed(std::string_view address);
@@ -33,7 +33,7 @@ class gathering {
   void handle_reachable(const gossip::origin_id& member);
   void handle_lost(const gossip::origin_id& member) { members_.erase(member); }
   void handle_greeting(const gossip::origin_id& member, gossip::version version);
-  /// Greets the members again that are late. Returns true once, when the node is done.
+  /// Repeats the greeting to late members. Returns true exactly once, when the gathering is complete.
   [[nodiscard]] bool advance(gossip::replicator& registrations, instant now);
 
   [[nodiscard]] bool is_done() const noexcept { return stage_ == stage::done; }

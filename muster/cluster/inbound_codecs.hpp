@@ -45,9 +45,10 @@ class inbound_codecs {
   /// returns an empty function for an unknown name.
   void set_fallback(std::function<decoder(std::string_view name)> callback) { fallback_ = std::move(callback); }
 
-  /// Gives the shapes (shape.hpp) of the types that the fallback decodes. It has the rules of the fallback.
+  /// Sets the function that returns the shapes (shape.hpp) of the types that the fallback decodes. Several threads may
+  /// call it at once, and it must not block.
   void set_shapes(std::function<std::string(std::string_view name)> callback) { shapes_ = std::move(callback); }
-  /// Empty if it is unknown.
+  /// Returns the shape of a message type, or an empty string if the shape is unknown.
   [[nodiscard]] std::string shape_of(std::string_view name) const;
 
   /// Returns an empty function for an unknown name.

@@ -15,7 +15,8 @@
 namespace muster::cluster {
 namespace {
 
-/// Follows a sender's messages through a mailbox. It returns as credit however it leaves the mailbox.
+/// A flow control mark, queued behind a sender's messages. When it leaves the mailbox, for any reason, the sender gets
+/// credit.
 class mark_signal final : public actor_kernel::envelope {
  public:
   mark_signal(std::shared_ptr<peer_link> link, std::string_view path, links::progress mark)
@@ -40,7 +41,7 @@ bool is_for_node(std::string_view name) {
          name == actor_kernel::unanswered_name || name == link_notice::guest;
 }
 
-/// A guest stops no actor, and has no say in where actors run.
+/// A guest may neither stop actors nor take part in their placement.
 bool is_only_for_members(std::string_view name) {
   return name == link_notice::stop || name.starts_with("muster.placement.");
 }
@@ -179,7 +180,8 @@ class batch_delivery {
   const arrivals& incoming_;
   const std::shared_ptr<peer_link>& link_;
   instant arrival_{instant_never};
-  /// Destroying one releases its `reply_to`. The asker must not hear of that before the link has the refusal.
+  /// The rejected messages. Destroying one releases its `reply_to`, so they are kept until the link has recorded the
+  /// rejection.
   std::vector<std::unique_ptr<actor_kernel::undecoded_message>> refused_;
 };
 

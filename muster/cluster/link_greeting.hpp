@@ -9,8 +9,8 @@
 
 namespace muster::cluster {
 
-/// What a node says about itself when it offers or accepts a link. Nodes before 0.5.0 say nothing. Internal to this
-/// folder.
+/// The information about itself that a node sends when it offers or accepts a link. Releases before 0.5.0 send none.
+/// Internal to this folder.
 struct link_greeting {
   bool has_records{false};  ///< it reads the records of requests
   /// The settings on which all members must agree for a singleton never to run twice, by the names of their properties.
@@ -22,7 +22,7 @@ struct link_greeting {
 
 [[nodiscard]] link_greeting greeting_of(const options& own);
 [[nodiscard]] bytes encode(const link_greeting& greeting);
-/// An input that cannot be read says nothing.
+/// Returns an empty greeting for malformed input.
 [[nodiscard]] link_greeting decode_link_greeting(byte_view input);
 
 struct differing_setting {

@@ -14,7 +14,7 @@
 namespace muster::cluster {
 namespace {
 
-/// An acknowledgement waits this long at most for a packet in its direction.
+/// The longest time that an acknowledgement waits for an outgoing packet to carry it.
 constexpr duration link_tick_interval = std::chrono::milliseconds{10};
 
 static_assert(links::unreadable == static_cast<std::uint8_t>(delivery_failure::undecodable));

@@ -18,11 +18,11 @@ namespace muster::cluster {
                                                    actor_ref<node_message> keeper, const actor_node& self,
                                                    const member_link& peer, std::unique_ptr<guests::quota> quota = {});
 
-/// The part of the node's actor that looks after its links. It makes one for each member, writes their packets, keeps
-/// their time, and reports what they have lost. Internal to this folder.
+/// Manages the links of the node's actor. It creates a link for each member, writes the links' packets, runs their
+/// timers, and reports lost messages. Internal to this folder.
 class link_keeper {
  public:
-  /// What the links belong to: a member's core, a gateway or a guest.
+  /// The owner of the links: a member's core, a gateway or a guest.
   struct owner {
     const options& settings;
     const actor_node& self;
@@ -42,7 +42,7 @@ class link_keeper {
   /// Carries out `link_decisions` and `link_controls`.
   void handle_effects(const ready& effects);
   void handle_connection_lost(std::string_view address);
-  /// For a link that is no longer in `node_state::links`.
+  /// Closes a link that is no longer in `node_state::links`.
   void close(const std::shared_ptr<peer_link>& link);
   /// Closes all links.
   void end();

@@ -9,7 +9,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/cluster/delivery_failure.hpp"
 
-/// The messages that nodes send for themselves, to agree on a link and over it. See docs/internals/protocols/links.md.
+/// The control messages with which nodes negotiate and operate a link. See docs/internals/protocols/links.md.
 namespace muster::cluster::link_notice {
 
 inline constexpr std::string_view prefix = "muster.link.";
@@ -30,7 +30,7 @@ inline constexpr std::string_view credit = "muster.link.credit";
 /// A `late_failure`, with the path and incarnation of the failed message.
 inline constexpr std::string_view undelivered = "muster.link.undelivered";
 
-/// What a guest asks its gateway, and the answers (guests/wire.hpp).
+/// A guest's request to its gateway, or the answer (guests/wire.hpp).
 inline constexpr std::string_view guest = "muster.link.guest";
 /// A message name and its shape (shape.hpp), as two strings. It precedes the first such message.
 inline constexpr std::string_view shape = "muster.link.shape";

@@ -25,7 +25,7 @@ class listed_seeds final : public transport {
   /// These run in the node's actor, and must not block.
   struct source {
     std::string seed;  ///< as in `options::seeds`
-    /// Gets this node's address, and returns the list, in which this node has that address.
+    /// Returns the current list. If this node is listed, it appears as `own_address`.
     std::function<std::vector<std::string>(const std::string& own_address)> list;
     /// The ways in which the list may name a member with this address.
     std::function<std::vector<std::string>(const std::string& address)> names_of;

@@ -23,7 +23,8 @@ class dead_letter_target final : public actor_kernel::remote_target {
   }
 };
 
-/// A node repeats these as long as it needs them, or an older node is expected to refuse them.
+/// True for control messages whose loss needs no report: the node resends them, or expects an older node to reject
+/// them.
 bool is_sent_by_node(std::string_view name) {
   return name == actor_kernel::unanswered_name || name == path_question::message_name ||
          name == path_answer::message_name || name.starts_with(link_notice::prefix) ||

@@ -34,7 +34,7 @@ struct member {
 /// A node is `joining`, `joined`, `leaving` or `ended`. An ended node has left the cluster or was forced to leave.
 using phase = membership::phase;
 
-/// What an empty listing means on a node.
+/// Whether a node's listings are complete, and so whether an empty listing proves that no actor is registered.
 enum class view_state : std::uint8_t {
   gathering,  ///< the node does not have the registrations of all reachable members yet
   complete,

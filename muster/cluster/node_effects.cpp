@@ -14,8 +14,8 @@
 namespace muster::cluster {
 namespace {
 
-/// An operator who has read that a member is unreachable must also read how that has ended. So all but a member's own
-/// leave are warnings, which the default log shows.
+/// An operator who sees that a member is unreachable must also see the outcome. So every change except a graceful leave
+/// is a warning, which the default log shows.
 event log_entry_of(const member_event& change, const std::string& own_name) {
   event line{severity::info, "member_left"};
   if (change.kind == member_event_kind::unreachable) line = event{severity::warning, "member_unreachable"};

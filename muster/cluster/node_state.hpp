@@ -93,7 +93,7 @@ struct node_state {
   };
   figures counts;
 
-  /// Sets the fields that follow from these.
+  /// Initialises the fields that are derived from the arguments.
   void configure(const actor_system& system, const options& settings, std::shared_ptr<const inbound_codecs> decoders);
   /// The link to a member, or null. The first function takes any incarnation.
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const std::string& name) const;

@@ -8,7 +8,7 @@
 namespace muster::cluster {
 namespace {
 
-/// No release speaks these versions. An old one says so, and a current one ignores the question.
+/// No release supports these versions. An old release answers with a rejection, and a current one ignores the probe.
 constexpr membership::version_range probed_versions{.min = 255, .max = 255};
 
 /// A handshake has the version 0.
@@ -21,7 +21,7 @@ std::optional<membership::message> handshake_in(byte_view payload) {
 }  // namespace
 
 void node_core::probe_release(const std::string& seed) {
-  // An old seed accepts frames only under the certificate's very name.
+  // An old seed accepts a frame only if the sender's name equals the name in its certificate.
   const std::string_view name = stem_of(self_.name);
   const std::uint64_t incarnation = self_.incarnation.value();
   const membership::hello question{.purpose = membership::hello_purpose::join,
@@ -39,7 +39,7 @@ bool node_core::screen_handshake(byte_view payload, instant now) {
   if (const auto* const refusal = std::get_if<membership::refused>(&message->body);
       refusal != nullptr && refusal->reason == membership::refusal::no_common_version && is_derived_name(self_.name) &&
       message->from.to == own_incarnation) {
-    // A process that has been a member keeps trying, because no person watches its start.
+    // A process that has already been a member keeps trying, because no operator is watching a rejoin.
     has_lost_name_ = options_.membership.has_just_started && counters_.rejoins == 0;
     handle_abort(
         fmt::format("the member at {} runs a release before 0.6.0, which refuses the derived name '{}'; upgrade "

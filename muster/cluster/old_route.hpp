@@ -5,12 +5,12 @@
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/peer_link.hpp"
 
-/// The way of a message to a node of release 0.1.0 or 0.2.0, which has no links. The message passes through the node's
-/// actor, and is sent once in a frame of its own. Internal to this folder.
+/// Sends messages to nodes of release 0.1.0 or 0.2.0, which have no links. Each message passes through the node's
+/// actor, and is sent once in its own frame. Internal to this folder.
 namespace muster::cluster::old_route {
 
 [[nodiscard]] bool has_room(const node_state& state, peer_link& link);
-/// The outcome is not `old_peer`.
+/// Never returns `old_peer`.
 [[nodiscard]] peer_link::outcome send(const node_state& state, const std::shared_ptr<peer_link>& link,
                                       const actor_address& to, std::string_view name, bytes content);
 

@@ -47,7 +47,7 @@ struct options {
 
   // Actors of other nodes.
   std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< the limit for one encoded actor message
-  /// Limits the messages for each other node that it has not acknowledged. Above the limit, `try_tell` fails with
+  /// Limits the size of the unacknowledged messages to each other node. Above the limit, `try_tell` fails with
   /// `limit_exceeded`.
   std::size_t waiting_bytes_max{std::size_t{8} * 1024 * 1024};
   /// Limits the incoming frames that wait for the node's actor. Above the limit, links pause. Other frames are dropped,
@@ -85,7 +85,7 @@ struct options {
   duration link_timeout{std::chrono::seconds{30}};
   /// For tests of upgrades: if false, the node exchanges actor messages as release 0.2.0 does.
   bool has_links{true};
-  /// The same for release 0.4.0.
+  /// For tests of upgrades: if false, the node exchanges actor messages as release 0.4.0 does.
   bool has_records{true};
   /// Names the arbiter's record, so that members can compare it. `join` sets it.
   std::string arbiter_record{};

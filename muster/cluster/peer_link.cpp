@@ -17,9 +17,9 @@
 namespace muster::cluster {
 namespace {
 
-/// The node's actor turns that many messages into dead letters before it misses a probe.
+/// Limits a link's messages to a number that the node's actor can turn into dead letters without missing a probe.
 constexpr std::size_t held_count_max = 200'000;
-/// Senders that have seen room at the same time all find it.
+/// Spare capacity, so that concurrent senders that have all passed the check for room can all send.
 constexpr std::size_t spare_count = 1024;
 /// Notices may exceed the bounds by these factors.
 constexpr std::size_t notice_factor = 2;
@@ -37,7 +37,8 @@ bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const act
   return encode_frame({channel::actors, cluster, from.name, from.incarnation.value()}, std::move(payload).take());
 }
 
-/// A later link between the same two incarnations begins much later than this one has given up for the last time.
+/// Derives the epoch from the time, so that a later link between the same two incarnations starts above this link's
+/// last epoch.
 std::uint64_t first_epoch(instant now) {
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   return static_cast<std::uint64_t>(std::max<std::int64_t>(milliseconds, 0)) + 1;
@@ -113,7 +114,7 @@ void peer_link::announce_shape(links::sender& out, std::string_view name) const 
   byte_writer content;
   content.string(name);
   content.string(shape);
-  // Nothing else has its path or its sender, so no large message holds it back.
+  // No other message has this notice's path or sender, so the notice never waits behind a large message.
   out.add({{.path = link_notice::shape_path, .name = link_notice::shape}, std::move(content).take()},
           {.sender = std::numeric_limits<std::uint64_t>::max()});
 }
@@ -225,7 +226,7 @@ void peer_link::handle_credit(std::string_view path, links::progress credit) {
 }
 
 bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
-  // Only this node's own types can misfit, which bounds `misfits_`.
+  // Only a type that this node knows can have a mismatch, which bounds `misfits_`.
   return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && misfits_.emplace(name).second;
 }
 

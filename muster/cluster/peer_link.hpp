@@ -54,7 +54,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     unreachable,
     old_peer,  ///< the peer has no links; see old_route.hpp
   };
-  /// What `old_route` has given to the node's actor for this peer.
+  /// The messages for this peer that `old_route` has queued at the node's actor.
   struct old_queue {
     std::atomic<std::size_t> waiting_bytes{0};
     std::atomic<std::size_t> reserved_bytes{0};  ///< the room that they will take in the transport
@@ -79,7 +79,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   /// The message also gets credit if its receiver's pace has some.
   [[nodiscard]] outcome send(links::message item, const links::ordering& order);
-  /// For a `link_notice`. It is accepted for an unreachable peer too, and has room of its own.
+  /// Sends a `link_notice`. Notices have reserved capacity, and are accepted even if the peer is unreachable.
   outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
   /// From the first call on, the link follows the pace of this actor. The result is `accepted` if there is room.
   [[nodiscard]] outcome check_room(const actor_address& to);
@@ -135,13 +135,13 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   void handle_connection_lost();
   [[nodiscard]] std::vector<links::loss> take_losses();
 
-  /// The peer has links too.
+  /// Opens the link, once the peer is known to support links.
   void open(bool has_records);
   /// The peer has no links. Returns the waiting messages, of which none was sent.
   [[nodiscard]] std::vector<links::loss> fall_back();
   /// A link to a peer that has become unreachable gives up its messages, and accepts none until the peer is back.
   void set_reachable(bool is_reachable);
-  /// Gives up for good.
+  /// Closes the link permanently, and gives up its messages.
   void close();
 
  private:

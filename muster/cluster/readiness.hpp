@@ -8,8 +8,8 @@
 
 namespace muster::cluster {
 
-/// What a process still waits for before its node is ready. Each need is met once, and stays met when the node joins
-/// again. So a later failure of the arbiter does not make all nodes unready together. Thread-safe.
+/// Tracks the conditions that a process must meet before its node is ready. A condition stays met, even after a rejoin.
+/// So a later failure of the arbiter does not make all nodes unready together. Thread-safe.
 class readiness {
  public:
   enum class need : std::uint8_t { listings, arbiter, program };

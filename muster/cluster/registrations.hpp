@@ -52,7 +52,7 @@ struct registration_news {
   std::optional<closing> closed;
   /// After `closed`: this node has joined again, and has no registrations of its own yet.
   bool reopened{false};
-  /// Holds once the changes above are applied. It may repeat the last value.
+  /// The state of the view after the changes above are applied. It may repeat the last value.
   std::optional<view_state> view{};
   /// A guest has only the registrations of the keys that it follows. These keys are now complete, or no longer are.
   std::map<gossip::shared_text, bool> followed_keys{};

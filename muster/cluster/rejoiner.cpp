@@ -59,8 +59,8 @@ result<void> rejoiner::attempt() {
   attachment next = dependencies_;
   next.over = *std::move(transport);
   next.seed = random_();
-  // The higher incarnation keeps a name. So stay just above the old one: a process that has taken the name since then
-  // must win.
+  // If two processes have the same name, the higher incarnation wins. Choose one just above the old incarnation, so
+  // that a process that has taken the name in the meantime keeps it.
   next.wall_clock_ms = membership::wall_clock_ms_of(membership::incarnation{system_.node().incarnation.value()}) + 1;
   const auto joined = start_node(system_, options_, std::move(next), delay_, /*is_rejoin=*/true);
   if (!joined) return fail(joined.error());

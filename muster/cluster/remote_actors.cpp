@@ -257,7 +257,7 @@ void remote_actors::handle_greeting(conversations::iterator peer, const link_gre
 void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records) {
   if (peer->second.kind != peer_kind::unknown) return;
   peer->second.kind = kind;
-  // If a packet has overtaken the greeting, that may never come.
+  // If a packet has overtaken the greeting, the greeting may never arrive.
   peer_release& release = peer->second.release;
   if (release == peer_release::unknown) release = kind == peer_kind::old ? peer_release::old : peer_release::current;
   out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records, release});

@@ -13,14 +13,15 @@ namespace muster::cluster {
 
 inline constexpr std::size_t record_bytes_max = 1024;
 
-/// Either may be null; if both are, the result is empty. Clocks differ, so the time that is left at `now` travels.
+/// The request and the trace may each be null; if both are, the result is empty. The nodes' clocks differ, so the
+/// deadline is encoded as the time remaining at `now`.
 [[nodiscard]] bytes encode_record(const actor_kernel::request_record* request, const actor_kernel::shared_trace* trace,
                                   instant now);
 
 /// True if the record is that of an ask's request.
 [[nodiscard]] inline bool is_of_request(byte_view record) noexcept { return !record.empty() && record.front() != 0; }
 
-/// Each is null if the record lacks it, or if it is malformed.
+/// A field is null if its part of the record is missing or malformed.
 struct decoded_record {
   actor_kernel::request_ptr request{};
   actor_kernel::trace_ptr trace{};

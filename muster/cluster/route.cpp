@@ -25,7 +25,7 @@ constexpr std::size_t small_message_bytes = 128;
 /// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
 /// count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
-/// Likewise for the other frames.
+/// Added to the size of each frame in the mailbox, so that empty frames count towards the byte limit too.
 constexpr std::size_t arrival_overhead_bytes = sizeof(node_input::frame_received);
 
 /// Whether the node's mailbox has room for this incoming frame. The frames in the mailbox may use seven eighths of
@@ -123,7 +123,7 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   const links::ordering order{kind, actor_kernel::cell::running_here().value()};
   const links::heading heading{to.path, to.incarnation.value(), name};
   const auto* const request = message.request();
-  // An asker goes on in its own trace.
+  // An answer carries no trace, because the asker continues its own.
   const bytes record = encode_record(request, kind == role::answer ? nullptr : message.trace(),
                                      request != nullptr ? link->settings().clock.now() : instant{});
   auto outcome = name == actor_kernel::unanswered_name

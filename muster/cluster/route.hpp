@@ -51,7 +51,8 @@ class frame_receiver final : public transport_receiver {
   void handle_frame_lost(std::string_view address, const shared_frame& frame) override;
   [[nodiscard]] bool wants_pause_after(byte_view frame) const override;
 
-  /// Returns false unless the frame is a valid packet of a current link. The node's core then says what is wrong.
+  /// Returns false unless the frame is a valid packet of a current link. The node's core handles and reports all other
+  /// frames.
   [[nodiscard]] bool handle_packet(byte_view frame, std::string_view authenticated_name) const;
 
  private:

@@ -64,7 +64,7 @@ struct tenant_lost_tell {
   std::string key;
 };
 
-/// What a tenant adds to `node::metrics`. A *slot* is the unit in which work moves between nodes.
+/// A tenant's metrics, for `node::metrics`. A *slot* is the unit in which work moves between nodes.
 struct tenant_figures {
   std::string_view kind{};  ///< a literal
   std::string name{};       ///< if empty, the figures are left out

@@ -57,7 +57,7 @@ struct directory_update {
   /// True if a closed directory accepts registrations again. The earlier local registrations are gone from the cluster;
   /// the receptionist calls `forget_own` and adds them again.
   bool reopened{false};
-  /// Holds once the changes above are applied.
+  /// The state of the view after the changes above are applied.
   std::optional<cluster::view_state> view{};
   /// On a guest: the keys that are now complete, or no longer are.
   std::map<gossip::shared_text, bool> followed_keys{};
@@ -106,7 +106,7 @@ class directory {
   /// A guest registers nothing, and learns the registrations of a key only after `follow`. Any thread may call these.
   [[nodiscard]] virtual bool is_guest() const { return false; }
   virtual void follow(const gossip::shared_text& /*key*/) const {}
-  /// What the listings are worth before the first update. It is called once, before `attach`.
+  /// Returns whether the listings are complete before the first update. It is called once, before `attach`.
   [[nodiscard]] virtual cluster::view_state begin_view() { return cluster::view_state::complete; }
   /// The receptionist has published complete listings.
   virtual void handle_complete_view() {}

@@ -12,7 +12,7 @@
 
 namespace muster::receptionist {
 
-/// The kept messages of one target. It closes when the last has gone.
+/// Buffers the messages of one target. The queue closes when its last message has left.
 class early_messages::queue {
  public:
   struct message {
@@ -32,7 +32,7 @@ class early_messages::queue {
   [[nodiscard]] bool is_closed() const noexcept { return owner_ != nullptr && target_ == nullptr; }
 
   void add(message kept) {
-    // A timer that tells an absent service must not hold up a stop again and again.
+    // A timer that keeps sending to an absent service must not keep delaying the shutdown.
     const bool is_too_late = messages_.empty() && owner_->kernel_->is_settling() && kept.rule == if_none::waits;
     if (is_too_late) kept.rule = if_none::gives_up;
     if (!owner_->has_room()) return target_->publish_unrouted();
@@ -48,7 +48,7 @@ class early_messages::queue {
            (awaits_receiver_ && !target_->receivers().empty());
   }
 
-  /// Sends what can be sent. Returns the receivers, which have then got all kept copies.
+  /// Sends the messages that now have a receiver. Returns the receivers, which then have all buffered copies.
   std::vector<any_ref> advance(bool is_last_chance) {
     if (target_ == nullptr) return {};
     round now{.is_gathering = target_->is_gathering(), .is_last = is_last_chance};
@@ -100,7 +100,7 @@ class early_messages::queue {
       if (may_wait) return false;
       if (!now.is_gathering && (kept.has_receiver || target_->may_drop())) return true;
     } catch (...) {
-      // Its codec has thrown, and its sender has long returned.
+      // The message's codec has thrown. The sender's call has already returned, so it cannot get the exception.
     }
     target_->publish_unrouted();
     return true;
@@ -114,7 +114,7 @@ class early_messages::queue {
   bool awaits_listing_{false};
 };
 
-/// It waits as an ask does, so a node that stops waits for it too.
+/// Waits for a queue's receivers. It is a `routed_ask`, so that a stopping node waits for it as for any other ask.
 class early_messages::waiter final : public routed_ask {
  public:
   waiter(std::shared_ptr<early_messages> owner, std::shared_ptr<shared_queue> kept)

@@ -17,8 +17,8 @@
 
 namespace muster::receptionist {
 
-/// The messages that routers and topics keep for receivers that this node does not know yet. Each receiver gets the
-/// messages of one target in their order. Any thread may use it.
+/// Buffers the messages of routers and topics until this node knows their receivers. Each receiver gets the messages of
+/// one target in order. Thread-safe.
 class early_messages : public std::enable_shared_from_this<early_messages> {
  public:
   static constexpr std::size_t count_max = 10'000;  ///< of all targets together
@@ -33,9 +33,9 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
     target& operator=(const target&) = delete;
     virtual ~target() = default;
 
-    /// Whether `receivers` may lack some that are registered already.
+    /// Whether `receivers` may still be missing registered actors.
     [[nodiscard]] virtual bool is_gathering() const = 0;
-    /// Whether a message that has found no receiver is no dead letter.
+    /// Whether a message without a receiver is dropped silently, instead of becoming a dead letter.
     [[nodiscard]] virtual bool may_drop() const { return false; }
     [[nodiscard]] virtual std::vector<any_ref> receivers() const = 0;
     virtual void publish_unrouted() const = 0;
@@ -44,7 +44,7 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
     const actor_kernel::message_type& type;
   };
 
-  /// What becomes of a message if the complete listing is empty.
+  /// Whether a message keeps waiting if the listing is complete but empty.
   enum class if_none : std::uint8_t { gives_up, waits };
   /// Sends a copy to the receiver. Returns whether that counts as sent.
   using copy_sender = std::function<bool(const any_ref& receiver)>;
@@ -56,7 +56,7 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
   /// Sends a message to the known receivers, and keeps it for those of other nodes that become known during the
   /// gathering. Returns the number of copies so far.
   std::size_t send_to_all(std::unique_ptr<const target> to, copy_sender send);
-  /// Call this before a message goes to a receiver directly: it sends those that were kept.
+  /// Sends the buffered messages. Call it before sending to a receiver directly, to preserve the order.
   void handle_receiver(const any_key& key, const actor_kernel::message_type& type);
 
   [[nodiscard]] bool has_had_receiver(const any_key& key) const noexcept;
@@ -74,8 +74,8 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   actor_kernel::guarded<queue_map> queues_;  // a queue's lock is taken first
   std::atomic<std::size_t> count_{0};
-  /// The hashes of keys that have had a receiver. A program may make a key for each customer, so keys share a place,
-  /// and the messages of one that has lost its place wait once more.
+  /// The hashes of keys that have had a receiver. The size is fixed, because a program may create a key for each
+  /// customer. If a collision evicts a key, that key's messages are buffered again.
   std::array<std::atomic<std::uint64_t>, 1024> known_{};
 };
 

@@ -77,9 +77,9 @@ class receptionist_actor final : public actor<message> {
   void reject(context& self, const subscribe& command, listing_table::outcome outcome);
   /// Removes all registrations of one actor under a key.
   void withdraw(const any_key& key, const any_ref& ref);
-  /// `update` may be null. Otherwise its changes are applied, and it says which listings are complete now.
+  /// `update` may be null. If it is not, its changes must already be applied; it says which listings are now complete.
   void end_turn(context& self, const directory_update* update = nullptr);
-  /// Tells the subscribers whose listings have become complete, and answers the finds that can end.
+  /// Notifies the subscribers whose listings have become complete, and answers the finds that need not wait any longer.
   void report_views(context& self);
   /// Ends the turn, processes the next piece of the backlog, and schedules another turn if needed.
   void take_next_turn(context& self);

@@ -20,7 +20,8 @@ struct attempt_due {
   static constexpr bool skips_dead_letter = true;
 };
 
-/// It is asked when to attempt again, so the timeout fires even if this actor gets no thread.
+/// Tells a `routed_ask` when to retry. It does so by answering an ask, so the timeout fires even if this actor gets no
+/// thread.
 class routee_watch final : public actor<actor_ref<attempt_due>> {
  public:
   routee_watch(std::weak_ptr<const routed_ask> ask, instant start, duration delay)

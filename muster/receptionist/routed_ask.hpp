@@ -36,7 +36,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   /// `asker` is as for `actor_kernel::ask`.
   routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker);
 
-  /// Asks a routee that is not among `refusers`. Returns false if there is none that may stand in for them.
+  /// Asks a routee that is not among `refusers`. Returns false if no other routee may take the request.
   [[nodiscard]] virtual bool send(std::span<const refuser> refusers, duration timeout) = 0;
   [[nodiscard]] virtual bool has_routee() const = 0;
   [[nodiscard]] virtual error no_actor_error() const = 0;

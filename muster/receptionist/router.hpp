@@ -43,7 +43,7 @@ class router {
 
   /// Chooses each actor in turn.
   [[nodiscard]] static choice round_robin() { return in_turn(std::make_shared<std::atomic<std::size_t>>(0)); }
-  /// Internal: the same with a counter that several routers share.
+  /// Internal: like `round_robin`, with a counter that several routers share.
   [[nodiscard]] static choice in_turn(std::shared_ptr<std::atomic<std::size_t>> counter) {
     return indifferent{[next = std::move(counter)](auto refs, const T&) {
       return next->fetch_add(1, std::memory_order_relaxed) % refs.size();
@@ -77,7 +77,7 @@ class router {
     };
   }
 
-  /// Chooses among the actors of this node with `among`, and among the others only if it has none.
+  /// Applies the strategy `among` to this node's actors, or to the remote actors if there is no local one.
   [[nodiscard]] static choice prefer_local(choice among = round_robin()) {
     const bool stays_indifferent = is_indifferent(among);
     choice local_first = [among = std::move(among)](auto refs, const T& message) {
@@ -117,7 +117,7 @@ class router {
     start_ask(std::move(request), timeout, std::move(answer), /*asker=*/nullptr);
     return future;
   }
-  /// The same with a callback; see `actor_system::ask`.
+  /// Like the `ask` above, but passes the result to a callback; see `actor_system::ask`.
   template <actor_kernel::askable Request, typename OnReply>
   void ask(Request request, any_duration timeout, OnReply on_reply) const {
     start_ask(std::move(request), timeout,
@@ -126,7 +126,7 @@ class router {
   template <actor_kernel::one_way_message<T> Message, typename... Rest, deletion_reason Why = actor_kernel::no_reply>
   void ask(const Message&, const Rest&...) const = delete;  // the message has no `reply` type
 
-  /// With a trace as the first argument, the message carries that one, whatever the `current_trace()` is.
+  /// These overloads send the message with the given trace instead of `current_trace()`.
   void tell(const std::optional<trace_context>& trace, T message) const {
     const trace_scope traced{trace};
     tell(std::move(message));
@@ -183,11 +183,11 @@ class router {
  protected:
   explicit router(choice strategy) : strategy_{std::move(strategy)} {}
 
-  /// If `Derived` hides this with true, it also supplies `early()`, `early_key()`, `is_gathering()` and
+  /// If `Derived` redefines this constant as true, it must also supply `early()`, `early_key()`, `is_gathering()` and
   /// `awaits_first_routee()`.
   static constexpr bool keeps_early_messages = false;
 
-  // `Derived` may hide these two.
+  // `Derived` may redefine the next two functions.
   void handle_unrouted(T&& message) const {
     if constexpr (Derived::keeps_early_messages) {
       const bool waits = derived().awaits_first_routee();

@@ -5,7 +5,8 @@
 
 namespace muster {
 
-/// Keys share these by their hash. A program may make a key for each customer, so there is no table that could grow.
+/// The round-robin counters, indexed by a key's hash. Their number is fixed, because a program may create a key for
+/// each customer.
 struct service_host::turn_counters {
   std::array<std::atomic<std::size_t>, 1024> by_hash{};
 };
@@ -28,7 +29,7 @@ void service_host::check_may_offer(const any_key& key) const {
 spawn_options service_host::with_restarts(spawn_options options, bool can_restart) {
   const supervision given = options.on_failure;
   if (can_restart && given.is_unchosen && given.on_failure == supervision::action::stop) {
-    // Bad requests must not be able to take a service away.
+    // Restart without a limit, so that bad requests cannot stop a service.
     options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
                           /*window=*/std::chrono::seconds{1}, given.backoff};
   }

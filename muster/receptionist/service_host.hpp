@@ -32,8 +32,8 @@ class service_host {
   actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
     return offer(key, spawn_options{}, std::move(handler));
   }
-  /// The same with options of your own, such as `{.coroutines_max = 100}`. An exception does the same, unless
-  /// they have an `on_failure`.
+  /// Like the `offer` above, with spawn options such as `{.coroutines_max = 100}`. Exceptions are handled in the same
+  /// way, unless the options set `on_failure`.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, const spawn_options& options, Handler handler) const {
     check_may_offer(key);
@@ -54,8 +54,8 @@ class service_host {
     return actor;
   }
 
-  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key take its actors in turn, and
-  /// each node begins at another. Until the key's first actor is known, `tell` keeps its messages for up to 5 s.
+  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key share a round robin, whose
+  /// starting point varies between nodes. Until the key's first actor is known, `tell` buffers messages for up to 5 s.
   template <typename T>
   [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options = {}) const {
     auto in_turn = group_router<T>::in_turn(turn_counter_of(key));

@@ -9,8 +9,8 @@
 
 namespace muster::cluster {
 
-/// Makes a member that listens on a wildcard rejoin when its machine's address has changed. A node keeps its address
-/// until it ends, so the others would answer to the old one for ever.
+/// Makes a member that listens on a wildcard rejoin when its machine's address has changed. A running node cannot
+/// change its address, so its peers would otherwise keep replying to the old one.
 ///
 /// A rejoin restarts singletons and entities. So the node rejoins only if the machine has an address that the node does
 /// not publish, and the node has either lost its *main address*, which routes to the other members, or has not joined

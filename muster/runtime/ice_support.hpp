@@ -7,9 +7,9 @@
 
 namespace muster::cluster {
 
-/// What muster::runtime adds to `join`. The folder ice/runtime provides it.
+/// The Ice features that muster::runtime adds to `join`. The folder ice/runtime implements them.
 struct ice_support {
-  /// Like `net::make_socket_transport`, but turns to Ice for what that lacks.
+  /// Like `net::make_socket_transport`, but falls back to Ice for settings that the socket transport does not support.
   result<std::shared_ptr<transport>> (*make_transport)(const net::transport_options& options, event_log& log,
                                                        std::shared_ptr<os::socket_poller> poller);
   std::shared_ptr<const message::ice_streams> (*make_streams)(const config::property_map& properties,

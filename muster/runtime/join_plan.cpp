@@ -124,7 +124,7 @@ result<void> add_service_seed(const std::string& seed, join_plan& plan) {
   }
   plan.seed_service = name;
   plan.node.seeds.push_back(seed);
-  // The list arrives at any moment, and reading it costs nothing.
+  // Retry often, because the agent's list can arrive at any moment and is cheap to read.
   auto& retry = plan.node.membership;
   if (retry.join_retry_max == membership::options{}.join_retry_max) {
     retry.join_retry_max = std::max<duration>(retry.join_retry_min, std::chrono::seconds{1});

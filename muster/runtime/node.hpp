@@ -10,7 +10,7 @@
 
 namespace muster {
 
-/// What a `node` does besides joining.
+/// The options of a `node` that do not concern joining.
 struct node_options {
   /// How many actors run in parallel. 0: one for each processor that the process may use, also in a container.
   std::size_t threads{0};
@@ -23,7 +23,8 @@ struct node_options {
   bool leaves_unknown_options{false};
   std::string help{};   ///< what `--help` adds about the program's own options
   trace_hooks hooks{};  ///< see `actor_system_options::hooks`
-  /// For example the limits on subscribers. What their setters set wins over the node's properties.
+  /// The receptionist's options, such as the limits on subscribers. Values from their setters override the node's
+  /// properties.
   muster::receptionist::options receptionist{};
 };
 
@@ -35,14 +36,14 @@ struct node_options {
 ///       return node.run();
 ///     }
 ///
-/// Unless `cluster.name` says otherwise, the cluster is called `muster`. Unless `cluster.rejoin` does, a node that was
-/// forced to leave comes back. The destructor leaves the cluster gracefully, and stops all actors.
+/// By default, the cluster is called `muster` (`cluster.name`), and a node that was forced to leave rejoins
+/// (`cluster.rejoin`). The destructor leaves the cluster gracefully, and stops all actors.
 class node : public service_host {
  public:
-  /// Takes `--name`, `--listen`, `--seed`, `--guest`, `--config` and properties from the command line, and says on
-  /// standard error where the node listens. What `settings` set wins, except for their `properties`. This constructor
-  /// ends the process: with 0 after `--help`, and after one line on standard error with 2 for wrong usage or 1 if it
-  /// cannot join.
+  /// Reads `--name`, `--listen`, `--seed`, `--guest`, `--config` and properties from the command line, and prints the
+  /// node's address to standard error. `settings` overrides the command line, except for `settings.properties`. This
+  /// constructor may exit the process: with status 0 after `--help`, 2 for wrong usage, or 1 if the node cannot join.
+  /// An error prints one line to standard error.
   node(int argc, const char* const* argv, muster::cluster::join_options settings, const node_options& options = {});
   node(int argc, const char* const* argv);
   /// For a program that reads its own command line. Throws `refused`.
@@ -52,11 +53,11 @@ class node : public service_host {
   ~node();
 
   [[nodiscard]] std::string name() const;
-  /// What other nodes take as `--seed`.
+  /// This node's address, which other nodes can pass to `--seed`.
   [[nodiscard]] const std::string& address() const noexcept;
   /// The port of that address, for a program that registers itself as its cluster's seed. 0 on a guest.
   [[nodiscard]] std::uint16_t port() const;
-  /// The words of the command line that are no options, and all after `--`. See `leaves_unknown_options`.
+  /// The positional arguments, including everything after `--`. See `leaves_unknown_options`.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
   /// Ends the wait of `holds_readiness`, flushes standard output, and waits for SIGINT, SIGTERM, `stop` or a shutdown

@@ -7,7 +7,7 @@
 namespace muster::cluster {
 namespace {
 
-/// Empty if `--name` is no option of a node.
+/// Returns the property that an option sets, or an empty string for an unknown option.
 std::string property_of_option(const std::string& name) {
   if (name == "name") return "cluster.node-name";
   if (name == "listen") return "cluster.listen";

@@ -80,7 +80,7 @@ void serve_pages(actor_system& system, const std::shared_ptr<node>& handle, std:
                  {"/metrics", metrics_page},
                  {"/ready", [handle] { return ready_page(*handle); }}});
   system.write(event{severity::info, "http_started"}.with("node", system.node().name).with("port", server->port()));
-  // If the system stops already, the server ends here.
+  // If the system is already stopping, the spawn fails and the server is destroyed here.
   (void)system.try_spawn_system<std::monostate>({.name = std::string{pages_actor_name}},
                                                 [owned = std::move(server)](std::monostate) {});
 }

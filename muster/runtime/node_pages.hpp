@@ -7,7 +7,7 @@
 #include "muster/cluster/node.hpp"
 #include "muster/net/page_server.hpp"
 
-/// What a node serves over HTTP; see docs/reference/actor-metrics.md. Internal to this folder.
+/// A node's HTTP endpoints; see docs/reference/actor-metrics.md. Internal to this folder.
 namespace muster::cluster {
 
 /// Returns null if `address` is empty, or if the system serves its pages since an earlier join.

@@ -44,7 +44,7 @@ class instance_reader {
   std::vector<std::string> operator()(const std::string& own_address) {
     const auto instances = instances_();
     if (!instances) return {};  // the client logs why
-    check_for_hope(*instances);
+    warn_if_unjoinable(*instances);
     const auto own = own_address.empty() ? listen_ : endpoints_at(own_address).front();  // a guest has no address
     const auto own_names = listed_names_of(own_address);
     const auto own_hosts = wildcard_.empty() ? std::vector<std::string>{} : net::interface_addresses(wildcard_);
@@ -64,8 +64,8 @@ class instance_reader {
   }
 
  private:
-  /// Warns once if the node cannot join with such a list.
-  void check_for_hope(const std::vector<service_instance>& instances) {
+  /// Warns once if the list stays empty, or if its instances cannot reach this node.
+  void warn_if_unjoinable(const std::vector<service_instance>& instances) {
     constexpr int empty_lists_max = 5;  // a program that registers itself needs a moment
     empty_lists_ = instances.empty() ? empty_lists_ + 1 : 0;
     if (empty_lists_ == empty_lists_max) {
@@ -87,7 +87,8 @@ class instance_reader {
     }
   }
 
-  /// A node keeps its address until it ends, so the others would answer to the old one for ever.
+  /// Forces a rejoin at the new address. A running node cannot change its address, so its peers would keep replying to
+  /// the old one.
   void move_to(const std::string& host) {
     if (!may_move_ || std::exchange(last_move_, host) == host) return;
     log_->write(event{severity::warning, "address_changed"}.with("host", host));

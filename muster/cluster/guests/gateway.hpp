@@ -18,8 +18,8 @@ struct gateway_figures {
   std::size_t backlog_bytes{0};
 };
 
-/// All that a member's node knows of guests. It starts a `relay` and a `gateway_actor` when it first hears of a guest,
-/// so a cluster without guests pays nothing. Thread-safe.
+/// The interface between a member's node and its guests. It starts a `relay` and a `gateway_actor` only when the first
+/// guest appears, so it costs nothing in a cluster without guests. Thread-safe.
 class gateway {
  public:
   gateway(actor_system& system, options settings, std::weak_ptr<node_state> member);

@@ -11,7 +11,7 @@ namespace muster::cluster::guests {
 namespace {
 
 constexpr duration sweep_interval = std::chrono::seconds{1};
-/// So many of the longest rows fit into the smallest frame that a node accepts.
+/// This many rows of the maximum size fit into a frame, even at the lowest allowed frame limit.
 constexpr std::size_t items_per_notice = 16;
 
 row to_row(const gossip::origin_id& origin, const gossip::entry& entry) {
@@ -150,7 +150,7 @@ void gateway_actor::handle_changes(const cluster_changed& update) {
 }
 
 void gateway_actor::inform(const std::string& guest, const notice_content& content) {
-  // No notice may follow a lost one, or the guest would take a part of an answer for the whole.
+  // Send no further notice after a lost one, or the guest would mistake a partial answer for a complete one.
   const std::uint64_t visit = followers_.at(guest).visit;
   if (!relay_->is_gateway_of(guest, visit) || send_notice(guest, visit, content)) return;
   relay_->dismiss(guest, "it has more registrations for this guest than fit into its queue (cluster.frame-bytes-max)");

@@ -14,8 +14,8 @@ namespace muster::cluster::guests {
 /// The members as a guest of this node sees them. Call it in the node's actor.
 [[nodiscard]] member_list list_members(const node_core& core);
 
-/// Keeps a member's links to guests, and tells its own guests of the members and of the keys that they follow. It is
-/// not the node's actor, so that no number of guests delays the failure detector.
+/// Keeps a member's links to guests. It sends the connected guests the member list and the registrations that they
+/// follow. It is separate from the node's actor, so that guests cannot delay the failure detector.
 class gateway_actor final : public tunnel_actor {
  public:
   gateway_actor(std::reference_wrapper<actor_system> system, options settings, actor_node self,

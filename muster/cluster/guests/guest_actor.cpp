@@ -155,7 +155,7 @@ class guest_actor final : public tunnel_actor {
     }
   }
 
-  /// Gives each member a link, and the gateway even before it has named the members.
+  /// Creates a link to each member. The gateway gets its link even before it has sent the member list.
   void update_links(context& self) {
     const welcomed* const visit = visits_.current();
     member_snapshot peers;
@@ -218,7 +218,7 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
       !valid) {
     return fail(std::move(valid).error());
   }
-  // Guests with the same seeds spread over them.
+  // Rotate the seeds, so that guests with the same list choose different gateways.
   std::rotate(settings.seeds.begin(),
               settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())),
               settings.seeds.end());

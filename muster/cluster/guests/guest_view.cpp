@@ -104,7 +104,7 @@ void guest_view::set_members(member_list members, view_state view) {
     }
     snapshot_.members.push_back(state);
   }
-  // A member goes before its successor comes, and its rows go with it.
+  // Remove a member and its rows before adding its next incarnation.
   for (const auto& [node, gone] : former) {
     out_.events.push_back(
         {gone.state.is_reachable ? member_event_kind::left : member_event_kind::removed, node, gone.state.address});

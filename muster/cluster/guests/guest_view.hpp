@@ -11,8 +11,8 @@
 
 namespace muster::cluster::guests {
 
-/// What a guest knows of the cluster: the members, and the registrations of the keys that it follows. Each gateway
-/// sends these anew, and the view reports only the differences. It does no I/O.
+/// A guest's copy of the member list, and of the registrations under the keys that it follows. Each new gateway sends
+/// both in full, and the view reports only the differences. It does no I/O.
 class guest_view {
  public:
   explicit guest_view(actor_node self);
@@ -39,7 +39,7 @@ class guest_view {
 
   [[nodiscard]] const member_snapshot& snapshot() const noexcept { return snapshot_; }
   [[nodiscard]] const member_list& members() const noexcept { return members_; }
-  /// The news that lead from nothing to this view.
+  /// Returns the whole view as changes to an empty view, for a new observer.
   [[nodiscard]] registration_news whole() const;
 
  private:

@@ -14,7 +14,7 @@ namespace muster::cluster::guests {
 
 // --- For a member's node. ---
 
-/// A guest talks to a member of which this node does not know whether it is old.
+/// Asks the node to find out whether a member that a guest contacts runs an old release.
 struct release_wanted {
   actor_node member;
 };

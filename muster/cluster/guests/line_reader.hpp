@@ -11,7 +11,8 @@
 
 namespace muster::cluster::guests {
 
-/// Takes what a guest's transport reads. It passes packets to their links, and the rest to the guest's actor.
+/// Receives the input of a guest's transport. It passes packets to their links, and everything else to the guest's
+/// actor.
 class line_reader final : public transport_receiver {
  public:
   line_reader(std::string guest, std::shared_ptr<node_state> state, std::shared_ptr<const arrivals> incoming)

@@ -217,7 +217,7 @@ std::vector<actor_node> relay::sweep() {
         continue;
       }
       if (known.expires_at <= now) {
-        // It stays for one more sweep, so that its link is closed before it can get a new one.
+        // Keep the contact for one more sweep, so that its link is closed before the guest can get a new link.
         known.way = contact::stage::left;
         forgotten.push_back(known.guest);
       }

@@ -13,8 +13,9 @@
 
 namespace muster::cluster::guests {
 
-/// Knows the way to each guest, and passes signals on. It works on the thread that has read a signal, and keeps no
-/// frame: the links at both ends repeat what is lost. It lives for one incarnation of a member. Thread-safe.
+/// Forwards signals between guests and members, and tracks the route to each guest. It runs on the thread that has read
+/// the signal. It buffers no frames, because the links at both ends resend lost ones. Each incarnation of a member has
+/// its own relay. Thread-safe.
 class relay {
  public:
   /// `member` is the state of the member's node, and `links` that of its `gateway_actor`.
@@ -25,7 +26,8 @@ class relay {
   void handle_from_member(const received_signal& received);
   void handle_line_ended(std::string_view line);
 
-  /// Makes a link if this node has never heard from the guest, and asks all members for the way. Null if it is gone.
+  /// Returns the link to a guest, or null if the guest is gone. For an unknown guest, it creates the link and asks all
+  /// members for the route.
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
   [[nodiscard]] send_outcome send(const std::string& guest, byte_view frame);
   /// Makes the guest look for another gateway, if this member is its gateway.
@@ -70,7 +72,7 @@ class relay {
   void refuse(const std::string& line, std::string_view guest, std::string_view reason);
   /// Handles a guest's signal for this member.
   void take(const signal& content, contact::stage way, const std::string& address);
-  /// Null if there are too many.
+  /// Returns null if the limit on contacts is reached.
   [[nodiscard]] contact* add_contact(tables& locked, const actor_node& guest) const;
   [[nodiscard]] std::string line_of(std::string_view guest) const;
   void seek(const std::string& guest) const;

@@ -62,7 +62,7 @@ void visits::handle_failure(const line_failed& failure, instant now) {
   }
   if (failures_.size() < failures_max) {
     std::string& reason = failures_[failure.line];
-    // A member closes the line after its refusal, and the refusal says more.
+    // A member closes the line after it rejects a guest. Keep the reason for the rejection, which is more informative.
     if (reason.empty() || !failure.reason.empty()) reason = failure.reason;
   }
   if (call_count_ % seeds_.size() != 0) next_call_ = std::min(next_call_, now);
@@ -97,7 +97,7 @@ visits::effects visits::poll_effects(instant now) {
 void visits::call_next_seed(instant now) {
   out_.calls.emplace_back(seeds_[next_seed_++ % seeds_.size()], signal_kind::hello);
   const bool ends_round = ++call_count_ % seeds_.size() == 0;
-  // Many guests that wait for long must not keep a full member busy.
+  // Back off, so that many waiting guests do not overload a member that has reached its limit of guests.
   next_call_ = now + (ends_round ? std::clamp<duration>((now - since_) / 8, round_pause, ping_interval) : head_start);
 }
 

@@ -14,10 +14,11 @@ namespace muster::cluster::guests {
 ///
 ///     away -> visiting <-> moving -> away
 ///
-/// The guest's links outlast a move. Only when it is away, as at its start, do all members count as unreachable.
+/// The guest keeps its links while it moves to another gateway. All members count as unreachable only in the state
+/// `away`, which is also the initial state.
 class visits {
  public:
-  /// It calls the seeds in this order.
+  /// The guest tries the seeds in the given order.
   visits(std::vector<std::string> seeds, instant now);
 
   void handle_welcome(const welcomed& answer, instant now);
@@ -25,7 +26,7 @@ class visits {
   /// The gateway has sent something. On a slow line, its answer to a ping may be far behind.
   void handle_traffic(instant now) noexcept { heard_at_ = now; }
 
-  /// In the order in which to carry them out.
+  /// The caller must carry out these effects in the order of the fields.
   struct effects {
     std::vector<std::string> hang_ups;
     std::vector<std::pair<std::string, signal_kind>> calls;

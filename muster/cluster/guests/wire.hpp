@@ -15,16 +15,17 @@
 
 namespace muster::cluster::guests {
 
-/// What guests and members say to each other; see docs/internals/protocols/guests.md. A guest's *gateway* is the member
-/// to which it is connected, and a *visit* is its time at one gateway. Everything in this folder is internal.
+/// The protocol between guests and members; see docs/internals/protocols/guests.md. A guest's *gateway* is the member
+/// to which it is connected, and a *visit* is its session with one gateway. Everything in this folder is internal.
 
 inline constexpr duration ping_interval = std::chrono::seconds{2};
 /// A gateway closes a line that is silent for this long.
 inline constexpr duration line_timeout = std::chrono::seconds{10};
-/// A guest reminds the members that it has talked to, which forget it after `contact_timeout`.
+/// How often a guest sends a keepalive to the members that it has contacted. Without one, they forget the guest after
+/// `contact_timeout`.
 inline constexpr duration reminder_interval = std::chrono::seconds{5};
 inline constexpr duration contact_timeout = std::chrono::seconds{30};
-/// Beyond this, a guest gives up the key that it has followed longest.
+/// The limit on the keys that a guest follows. Above it, the guest stops following its oldest key.
 inline constexpr std::size_t followed_keys_max = 16'384;
 
 // --- Frames, which may be lost. ---
@@ -48,7 +49,7 @@ struct signal {
   byte_view body{};
 };
 
-/// Its views point into the frame.
+/// A decoded signal. Its views point into the frame.
 struct received_signal {
   frame_header from;
   signal content;
