@@ -27,11 +27,11 @@ void write_outcomes(metrics_text& out, const auto& all, std::span<const std::str
 void write_requests(metrics_text& out, const std::vector<const work_figures*>& all) {
   out.begin("requests_total", "The messages for a service, a singleton or entities, by what has become of them.");
   write_outcomes(out, all, request_outcome_names);
-  out.begin_histogram("request_wait_seconds", "How long they have waited on this node.");
+  out.begin_histogram("request_wait_seconds", "How long requests have waited on this node.");
   for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->wait_time());
-  out.begin_histogram("request_handler_seconds", "How long their handlers have taken.");
+  out.begin_histogram("request_handler_seconds", "How long the handlers of requests have taken.");
   for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->handler_time());
-  out.begin("queued_requests", "Those that are in mailboxes now.");
+  out.begin("queued_requests", "The requests that are in mailboxes now.");
   for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->queued_count());
 }
 
@@ -49,7 +49,7 @@ void write_threads(metrics_text& out, const executor_figures& threads) {
       .sample({}, threads.blocked_turns);
   out.begin("slow_turns_total", "The turns that have taken longer than cluster.slow-turn.")
       .sample({}, threads.slow_turns);
-  out.begin("slow_shared_turns_total", "Those of them that have held a shared thread.")
+  out.begin("slow_shared_turns_total", "The slow turns that have held a shared thread.")
       .sample({}, threads.slow_shared_turns);
   duration longest{0};
   duration longest_shared{0};
@@ -58,7 +58,8 @@ void write_threads(metrics_text& out, const executor_figures& threads) {
     if (handler.is_shared) longest_shared = std::max(longest_shared, handler.running_for);
   }
   out.begin("longest_turn_seconds", "How long the oldest running handler has held its thread.").sample({}, longest);
-  out.begin("longest_shared_turn_seconds", "The same for the shared threads.").sample({}, longest_shared);
+  out.begin("longest_shared_turn_seconds", "How long the oldest handler on a shared thread has run.")
+      .sample({}, longest_shared);
 }
 
 }  // namespace

@@ -78,7 +78,13 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
 void arbitration::set_failure(std::string message) {
   // The listed nodes may have had no chance to answer a roll call either.
   if (roster_.has_roll_call) unchanged_since_.reset();
-  if (message != failure_) log_.push_back(event{severity::warning, "roster_unavailable"}.with("why", message));
+  if (message != failure_) {
+    log_.push_back(event{severity::warning, "roster_unavailable"}
+                       .with("why", message)
+                       .with("message",
+                             "this node cannot use the arbiter's record, and runs no singletons or entities without a "
+                             "lease; check the arbiter and cluster.arbiter.*"));
+  }
   failure_ = std::move(message);
 }
 
@@ -113,7 +119,11 @@ void arbitration::update_timers(instant now) {
       removable_at_[entry.stamp] = now;  // from a late write, so it has given no lease
     } else if (entry.is_evicted) {
       removable_at_[entry.stamp] = now + with_clock_margin(entry.lease);
-      log_.push_back(event{severity::warning, "host_evicted"}.with("host", entry.node.name));
+      log_.push_back(event{severity::warning, "host_evicted"}
+                         .with("host", entry.node.name)
+                         .with("message",
+                               "a host was evicted from the arbiter's record, and loses its singletons and entities; "
+                               "check that host and the network to it"));
     }
     if (is_out_of_reach(entry)) out_of_reach_since_.insert(*former_out_of_reach.try_emplace(entry.stamp, now).first);
   }

@@ -116,7 +116,7 @@ class batch_delivery {
   [[nodiscard]] delivery_failure refuse_misfit(const resolved_heading& heading, const links::message& item) const {
     if (heading.receiver) {
       heading.receiver->try_fail_ask(
-          {errc::incompatible, fmt::format("the answer '{}' has other members on the node '{}'", item.to.name,
+          {errc::incompatible, fmt::format("the answer's type '{}' has different fields on the node '{}'", item.to.name,
                                            link_->settings().peer.name)});
     }
     return delivery_failure::undecodable;
@@ -130,7 +130,10 @@ class batch_delivery {
                                  .with("node", link_->settings().self.name)
                                  .with("from", link_->settings().peer.name)
                                  .with("type", name)
-                                 .with("what", "its members differ, so it is refused; give one version a new name"));
+                                 .with("what", "its members differ, so it is refused; give one version a new name")
+                                 .with("message",
+                                       "messages of this type are rejected, because the sender defines it differently; "
+                                       "give one version a new message_name"));
   }
 
   [[nodiscard]] std::optional<delivery_failure> deliver_without_turn(const links::message& item) const {

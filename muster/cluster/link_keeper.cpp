@@ -48,7 +48,7 @@ void explain_unreadable(lost_message& lost, const links::refusal& refused, std::
     lost.cause =
         fmt::format("its {} bytes exceed cluster.frame-bytes-max of the node '{}'", size_bytes, lost.to.node.name);
   } else {
-    lost.cause = fmt::format("the type has other members on the node '{}'; give one version a new message_name",
+    lost.cause = fmt::format("the type has different fields on the node '{}'; give one version a new message_name",
                              lost.to.node.name);
   }
 }
@@ -194,7 +194,10 @@ void link_keeper::tick() {
       system_.kernel()->write(event{severity::warning, "link_timed_out"}
                                   .with("node", owner_.self.name)
                                   .with("to", link->settings().peer.name)
-                                  .with("after", to_duration_text(link->settings().timeout)));
+                                  .with("after", to_duration_text(link->settings().timeout))
+                                  .with("message",
+                                        "the peer stopped acknowledging messages, so they may be lost; check the peer "
+                                        "and the network to it"));
       state_.transport->disconnect(link->settings().address);
     }
     if (effects.has_losses) report_losses(*link);

@@ -54,10 +54,14 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
 template <typename Function>
 bool node_actor::call_user_code(context& self, std::string_view activity, Function&& function) const noexcept {
   const auto report_failure = [&](std::string_view cause) {
-    self.write(event{severity::error, "function_of_user_failed"}
-                   .with("node", core_->self().name)
-                   .with("doing", activity)
-                   .with("cause", cause));
+    self.write(
+        event{severity::error, "function_of_user_failed"}
+            .with("node", core_->self().name)
+            .with("doing", activity)
+            .with("cause", cause)
+            .with(
+                "message",
+                "a function of the program threw an exception; the node keeps running, but the function needs a fix"));
     return false;
   };
   try {
@@ -502,7 +506,10 @@ void node_actor::report_dropped_frames(context& self) {
   next_drop_report_ = self.now() + report_interval;
   self.write(event{severity::warning, "frames_dropped"}
                  .with("node", core_->self().name)
-                 .with("count", state_->counts.dropped_frames.exchange(0, std::memory_order_relaxed)));
+                 .with("count", state_->counts.dropped_frames.exchange(0, std::memory_order_relaxed))
+                 .with("message",
+                       "incoming frames were dropped because the receive queue was full; send less to this node, or "
+                       "give it more CPUs"));
 }
 
 void node_actor::arm_timer(context& self) {

@@ -207,7 +207,10 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
                          .with("node", self_.name)
                          .with("offender", offender)
                          .with("offence", offence)
-                         .with("why", reason));
+                         .with("why", reason)
+                         .with("message",
+                               "a frame, a join or a watch between this node and a peer was rejected; check that their "
+                               "cluster names, certificates and limits match"));
 }
 
 // --- from the driver ---

@@ -22,7 +22,37 @@ event log_entry_of(const member_event& change, const std::string& own_name) {
   if (change.kind == member_event_kind::reachable) line = event{severity::warning, "member_returned"};
   if (change.kind == member_event_kind::removed) line = event{severity::warning, "member_removed"};
   line.with("node", own_name).with("member", change.node.name).with("address", change.address);
+  if (change.kind == member_event_kind::unreachable) {
+    line.with("message", "the member does not answer; check whether it has exited or stalled, and check the network");
+  } else if (change.kind == member_event_kind::reachable) {
+    line.with("message", "the member answers again; no action is needed");
+  } else if (change.kind == member_event_kind::removed) {
+    line.with("message", "the member and its registrations were removed; check whether it has exited or restarted");
+  }
   return line;
+}
+
+/// The `message` of a gossip event that is logged as a warning. Empty for the other events.
+std::string_view warning_of(gossip::event_kind kind) {
+  using gossip::event_kind;
+  switch (kind) {
+    case event_kind::forgotten_self:
+      return "a peer no longer accepts this node, which must join again; if this repeats, check the network";
+    case event_kind::forgotten_came_back:
+      return "a removed member has reappeared, and must join again; if this repeats, check the network";
+    case event_kind::over_bound:
+      return "a member's registrations exceed a limit, so listings lack some; register fewer, or raise the limit";
+    case event_kind::diverged:
+      return "the copy of a member's registrations is wrong, and is fetched again; if this repeats, report a bug";
+    case event_kind::malformed:
+      return "an invalid gossip message from a member was dropped; if this repeats, report a bug";
+    case event_kind::transfer_failed:
+      return "fetching a member's registrations has stalled, and is retried; if this repeats, check the network";
+    case event_kind::origin_superseded:
+    case event_kind::origin_forgotten:
+    case event_kind::within_bounds_again: break;
+  }
+  return {};
 }
 
 }  // namespace
@@ -74,7 +104,10 @@ void node_core::warn_of_lost_messages() {
       event{severity::warning, "drain_timed_out"}
           .with("node", self_.name)
           .with("awaited", fmt::to_string(fmt::join(drain_->awaited_names(), ", ")))
-          .with("what", "messages for this node may be lost; to wait longer, raise cluster.drain-timeout"));
+          .with("what", "messages for this node may be lost; to wait longer, raise cluster.drain-timeout")
+          .with("message",
+                "this node is leaving before its peers have finished sending, so messages may be lost; look for a "
+                "stalled member, or raise cluster.drain-timeout"));
 }
 
 shared_frame node_core::make_frame(channel layer, byte_view payload) const {
@@ -155,7 +188,10 @@ void node_core::poll_gathering(instant now) {
     out_.log.push_back(event{severity::warning, "gather_timed_out"}
                            .with("node", self_.name)
                            .with("awaited", fmt::to_string(fmt::join(names, ", ")))
-                           .with("what", "listings may lack their actors until they answer"));
+                           .with("what", "listings may lack their actors until they answer")
+                           .with("message",
+                                 "some members did not send their registrations in time, so listings may lack their "
+                                 "actors; check those members and the network"));
   }
 }
 
@@ -172,13 +208,13 @@ bool node_core::poll_gossip(instant now) {
     }
   }
   for (const auto& item : effects.events) {
-    const bool is_warning = item.kind != gossip::event_kind::origin_forgotten &&
-                            item.kind != gossip::event_kind::origin_superseded &&
-                            item.kind != gossip::event_kind::within_bounds_again;
+    const std::string_view warning = warning_of(item.kind);
+    const bool is_warning = !warning.empty();
     out_.log.push_back(event{is_warning ? severity::warning : severity::info, gossip::to_string(item.kind)}
                            .with("node", self_.name)
                            .with("about", item.origin)
                            .with("what", item.message));
+    if (is_warning) out_.log.back().with("message", warning);
   }
   if (!effects.forgotten_self || phase_ == phase::ended || phase_ == phase::leaving) return false;
   const gossip::forgotten_self& refusal = *effects.forgotten_self;
@@ -223,7 +259,10 @@ void node_core::poll_actors(instant now) {
                            .with("setting", setting.name)
                            .with("here", setting.here)
                            .with("there", setting.there)
-                           .with("what", "until all members agree, a singleton or an entity may run twice"));
+                           .with("what", "until all members agree, a singleton or an entity may run twice")
+                           .with("message",
+                                 "a setting differs between this node and a peer, so a singleton or an entity may run "
+                                 "twice; use the same value on all members"));
   }
   for (const auto& node : effects.at_watch_limit) {
     log_offence("too_many_watches", node.name,
@@ -326,6 +365,10 @@ void node_core::set_link(const membership::link_change& change) {
       event{change.is_broken ? severity::warning : severity::info, change.is_broken ? "link_broken" : "link_restored"}
           .with("node", self_.name)
           .with("to", node.name));
+  if (change.is_broken) {
+    out_.log.back().with(
+        "message", "this node cannot reach a member that others can; check the network and firewalls between the two");
+  }
 }
 
 void node_core::set_serves(bool serves) {
@@ -339,6 +382,11 @@ void node_core::set_serves(bool serves) {
   out_.log.push_back(event{serves ? severity::info : severity::warning, serves ? "majority_found" : "majority_lost"}
                          .with("node", self_.name)
                          .with("cluster", options_.cluster));
+  if (!serves) {
+    out_.log.back().with("message",
+                         "this node cannot reach a majority of the members, so its listings are empty; fix the "
+                         "network, or start the missing nodes");
+  }
 }
 
 void node_core::mark_silenced(const actor_node& node) {
@@ -462,10 +510,14 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
     peers_.set_stale(peer.node.name, now + (is_reachable ? reunion_timeout : options_.membership.removal_timeout));
   });
   set_phase(drain_ ? phase::leaving : phase::joining);
-  out_.log.push_back(event{severity::warning, "came_back_as_new_member"}
-                         .with("node", self_.name)
-                         .with("incarnation", self_.incarnation)
-                         .with("why", reason));
+  out_.log.push_back(
+      event{severity::warning, "came_back_as_new_member"}
+          .with("node", self_.name)
+          .with("incarnation", self_.incarnation)
+          .with("why", reason)
+          .with(
+              "message",
+              "this node is joining again as a new member; if this repeats, look for network failures or long pauses"));
 }
 
 void node_core::close_registrations(std::string reason, bool is_failure) {
@@ -491,6 +543,11 @@ void node_core::end(std::string reason, instant now) {
                          .with("node", self_.name)
                          .with("cluster", options_.cluster)
                          .with("why", end_reason_.empty() ? std::string_view{"it was asked to"} : end_reason_));
+  if (!end_reason_.empty()) {
+    out_.log.back().with(
+        "message",
+        "this node was forced out of its cluster; unless it joins again by itself, fix the cause and restart it");
+  }
 }
 
 void node_core::set_phase(cluster::phase next) {

@@ -34,15 +34,21 @@ void rejoiner::receive(context& self, bool is_due) {
   if (!is_due) {
     if (self.now() - started_at_ > 2 * delay_max) delay_ = delay_min;
     self.write(
-        event{severity::warning, "rejoining"}.with("node", options_.name).with("after", to_duration_text(delay_)));
+        event{severity::warning, "rejoining"}
+            .with("node", options_.name)
+            .with("after", to_duration_text(delay_))
+            .with("message", "this node was forced out of its cluster, and will try to join again after a delay"));
     self.after(delay_, true);
     return;
   }
   delay_ = std::min(2 * delay_, delay_max);
   const auto outcome = attempt();
   if (outcome || !is_wanted()) return self.stop();
-  self.write(
-      event{severity::warning, "rejoin_failed"}.with("node", options_.name).with("why", outcome.error().message));
+  self.write(event{severity::warning, "rejoin_failed"}
+                 .with("node", options_.name)
+                 .with("why", outcome.error().message)
+                 .with("message",
+                       "this node could not join its cluster again, and will retry; fix the cause if this repeats"));
   self.after(delay_, true);
 }
 

@@ -168,10 +168,14 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
     return start_new(system, std::move(registrations), *settings, instance);
   });
   if (started && requested.apply_to(started->settings()) != started->settings()) {
-    system.write(event{severity::warning, "receptionist_options_ignored"}.with(
-        "why",
-        "the receptionist is already running; give the options to its first start, or to a muster::node as "
-        "node_options::receptionist"));
+    system.write(
+        event{severity::warning, "receptionist_options_ignored"}
+            .with("why",
+                  "the receptionist is already running; give the options to its first start, or to a muster::node as "
+                  "node_options::receptionist")
+            .with("message",
+                  "the options have no effect, because the receptionist is already running; pass them to its first "
+                  "start"));
   }
   return started;
 }

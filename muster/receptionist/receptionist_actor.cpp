@@ -43,7 +43,12 @@ template <typename Function>
 void receptionist_actor::catch_and_log(context& self, std::string_view activity, Function&& function) noexcept {
   const auto report_failure = [&](std::string_view cause) {
     increment(shared_->counters.failures);
-    self.write(event{severity::error, "receptionist_failed"}.with("doing", activity).with("cause", cause));
+    self.write(
+        event{severity::error, "receptionist_failed"}
+            .with("doing", activity)
+            .with("cause", cause)
+            .with("message",
+                  "the receptionist caught an exception and keeps running, but a request or a listing may be lost"));
   };
   try {
     function();
@@ -179,7 +184,10 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
     self.write(event{severity::error, "registration_withdrawn"}
                    .with("key", rejected.registration.key)
                    .with("path", rejected.registration.entry.path)
-                   .with("cause", rejected.reason));
+                   .with("cause", rejected.reason)
+                   .with("message",
+                         "the cluster node rejected a registration, so the actor is no longer listed; fix the cause, "
+                         "and register it again"));
   }
   // A `register_` that arrives between the rejoin and this update calls `reopen` itself, which clears `closed_reason_`.
   // Do not reopen twice: `directory::forget_own` would drop the removals that are not committed yet.
@@ -286,16 +294,19 @@ void receptionist_actor::warn_of_unnamed_type(context& self, const register_& co
   self.write(event{severity::warning, "service_stays_on_this_node"}
                  .with("key", command.key)
                  .with("cause", "its message type has no name; see message_name.hpp")
-                 .with("type", command.type->log_name));
+                 .with("type", command.type->log_name)
+                 .with("message", "other nodes cannot call this service; give its message type a message_name"));
 }
 
 void receptionist_actor::refuse(context& self, const register_& command, refusal reason, std::string explanation) {
   increment(shared_->counters.refused);
   const auto log_refusal = [&] {
-    self.write(event{severity::error, "registration_refused"}
-                   .with("key", command.key)
-                   .with("reason", to_string(reason))
-                   .with("sentence", explanation));
+    self.write(
+        event{severity::error, "registration_refused"}
+            .with("key", command.key)
+            .with("reason", to_string(reason))
+            .with("sentence", explanation)
+            .with("message", "an actor was not registered under this key; fix the cause, and register it again"));
   };
   if (!command.reply_to) {
     log_refusal();
@@ -402,7 +413,10 @@ void receptionist_actor::reject(context& self, const subscribe& command, listing
                  .with("key", command.key)
                  .with("subscriber", command.subscriber.address())
                  .with("reason", to_string(reason))
-                 .with("limit", limit));
+                 .with("limit", limit)
+                 .with("message",
+                       "the subscriber gets no listings, because a limit on subscribers is reached; raise that limit "
+                       "in cluster.receptionist.*"));
   shared_->resolver->system()->dead_letter_sink().publish(command.subscriber, command.kind->rejected_type(),
                                                           dead_letter_reason::unhandled);
 }

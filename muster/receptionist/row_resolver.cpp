@@ -35,7 +35,10 @@ void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_vie
                      .with("key", key)
                      .with("asked_for", requested_type)
                      .with("registered", registration.type)
-                     .with("first_left_out", address_of(registration)));
+                     .with("first_left_out", address_of(registration))
+                     .with("message",
+                           "listings omit the actors that are registered under this key with another message type; use "
+                           "one named type for each key"));
 }
 
 }  // namespace muster::receptionist

@@ -47,7 +47,12 @@ void topic_registrar::handle_refusal(context& self, const topic_id& id, const er
   found->second.is_registered = false;
   restart_timer(self, id);
   if (std::exchange(found->second.has_logged_refusal, true)) return;
-  self.write(event{severity::warning, "topic_stays_on_this_node"}.with("topic", id.name).with("cause", cause.message));
+  self.write(event{severity::warning, "topic_stays_on_this_node"}
+                 .with("topic", id.name)
+                 .with("cause", cause.message)
+                 .with("message",
+                       "the topic could not be registered, so its subscribers here get no messages from other nodes; "
+                       "this node keeps trying"));
 }
 
 void topic_registrar::restart_timer(context& self, const topic_id& id) {

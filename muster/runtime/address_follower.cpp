@@ -44,7 +44,12 @@ void address_follower::receive(context& self, bool /*tick*/) {
   if (has_main_address && snapshot->phase == phase::joined) return;
   const auto added = std::ranges::find_if(current, [&](const auto& address) { return !published.contains(address); });
   if (added == current.end()) return;
-  self.write(event{severity::warning, "address_changed"}.with("host", to_text(*added)));
+  self.write(
+      event{severity::warning, "address_changed"}
+          .with("host", to_text(*added))
+          .with(
+              "message",
+              "this machine's address has changed, so the node leaves its cluster and joins again at the new address"));
   system_.stop(system_.find(node_path));
 }
 

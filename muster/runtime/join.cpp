@@ -77,15 +77,24 @@ named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log
   for (const auto& name : own_names) {
     resolver->look_up(name, [name, log](const result<std::vector<std::string>>& found) {
       const auto warning = found ? os::loopback_warning(name, *found) : std::nullopt;
-      if (warning) log->write(event{severity::warning, "name_is_loopback"}.with("why", *warning));
+      if (warning) {
+        log->write(event{severity::warning, "name_is_loopback"}
+                       .with("why", *warning)
+                       .with("message",
+                             "other machines may not reach this node, because its host name resolves to loopback; "
+                             "correct /etc/hosts, or use an IP address"));
+      }
     });
   }
   return [resolver, log = std::move(log), may_warn = std::make_shared<std::atomic<bool>>(plan.has_default_address)](
              const std::string& host, named_seeds::lookup_done on_done) {
     (void)resolver->look_up(host, [=, on_done = std::move(on_done)](const result<std::vector<std::string>>& found) {
       if (found && *may_warn && std::ranges::none_of(*found, os::may_be_own_address) && may_warn->exchange(false)) {
-        log->write(event{severity::warning, "seed_cannot_answer"}.with(
-            "why", fmt::format("the seed '{}' {}", host, loopback_remedy)));
+        log->write(event{severity::warning, "seed_cannot_answer"}
+                       .with("why", fmt::format("the seed '{}' {}", host, loopback_remedy))
+                       .with("message",
+                             "the seed cannot connect back to this node; set --listen to an address that other "
+                             "machines can reach"));
       }
       on_done(found);
     });
@@ -111,7 +120,10 @@ void warn_of_wrong_case(actor_system& system, const config::property_map& proper
   for (const auto& [key, value] : properties) {
     for (const std::string_view prefix : {"cluster.", "Ice.", "IceSSL."}) {
       if (key.starts_with(prefix) || !in_lower_case(key).starts_with(in_lower_case(prefix))) continue;
-      system.write(event{severity::warning, "property_in_wrong_case"}.with("key", key).with("must_begin_with", prefix));
+      system.write(event{severity::warning, "property_in_wrong_case"}
+                       .with("key", key)
+                       .with("must_begin_with", prefix)
+                       .with("message", "the property is ignored; correct the upper and lower case of its prefix"));
     }
   }
 }

@@ -134,7 +134,10 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
     for (const auto& [channel, frame] : frames) own_receiver->handle_frame(*frame, /*authenticated_name=*/{});
   }
   if (must_warn) {
-    log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));
+    log_->write(event{severity::warning, "seed_not_found"}
+                    .with("seed", address)
+                    .with("why", hosts.error().message)
+                    .with("message", "the seed could not be resolved; check its name in --seed (cluster.seeds)"));
   }
   for (const auto& target : targets) {
     // If the transport refuses a frame, dropping it is safe, because the node keeps trying to join.

@@ -76,7 +76,10 @@ TEST_F(named_seeds_test, warn_once_about_an_unknown_name) {
     send(seed_address_, "hello");
     answer_lookup(fail(errc::not_found, "no such host"));
   }
-  EXPECT_EQ(log_->lines(), (std::vector<std::string>{"seed_not_found seed=" + seed_address_ + " why=no such host"}));
+  EXPECT_EQ(log_->lines(),
+            (std::vector<std::string>{
+                "seed_not_found seed=" + seed_address_ +
+                " why=no such host message=the seed could not be resolved; check its name in --seed (cluster.seeds)"}));
   EXPECT_TRUE(transport_->sent.empty());
   send(seed_address_, "hello");
   answer_lookup(std::vector<std::string>{"10.0.0.2"});

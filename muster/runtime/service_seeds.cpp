@@ -72,18 +72,23 @@ class instance_reader {
       log_->write(
           event{severity::warning, "seed_not_found"}
               .with("seed", seed_)
-              .with(
-                  "why",
-                  "the agent knows no instance of this service; run the program under that name, or let it register"));
+              .with("why",
+                    "the agent knows no instance of this service; run the program under that name, or let it register")
+              .with("message", "the seed could not be resolved; check its name in --seed (cluster.seeds)"));
     }
     const auto outer = std::ranges::find_if(instances, [](const service_instance& one) {
       return !config::endpoint_text{.transport = {}, .host = one.address, .port = {}}.is_loopback();
     });
     if (outer != instances.end() && std::exchange(has_default_address_, false)) {
-      log_->write(event{severity::warning, "seed_cannot_answer"}.with(
-          "why", fmt::format("the seed '{}' has the address {}, but this node listens only on loopback; set --listen "
-                             "(cluster.listen) to '*:PORT'",
-                             seed_, outer->address)));
+      log_->write(
+          event{severity::warning, "seed_cannot_answer"}
+              .with("why", fmt::format(
+                               "the seed '{}' has the address {}, but this node listens only on loopback; set --listen "
+                               "(cluster.listen) to '*:PORT'",
+                               seed_, outer->address))
+              .with("message",
+                    "the seed cannot connect back to this node; set --listen to an address that other machines can "
+                    "reach"));
     }
   }
 
@@ -91,7 +96,11 @@ class instance_reader {
   /// the old one.
   void move_to(const std::string& host) {
     if (!may_move_ || std::exchange(last_move_, host) == host) return;
-    log_->write(event{severity::warning, "address_changed"}.with("host", host));
+    log_->write(event{severity::warning, "address_changed"}
+                    .with("host", host)
+                    .with("message",
+                          "this machine's address has changed, so the node leaves its cluster and joins again at the "
+                          "new address"));
     system_.stop(system_.find(node_path));
   }
 

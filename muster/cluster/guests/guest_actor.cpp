@@ -129,9 +129,15 @@ class guest_actor final : public tunnel_actor {
       for (const std::string& member : contacted_) (void)send_frame(member, {});
     }
     if (std::string obstacle = visits_.obstacle(self.now()); obstacle != view_.snapshot().why_no_gateway) {
-      self.write(obstacle.empty()
-                     ? event{severity::warning, "gateway_found"}.with("node", self_.name)
-                     : event{severity::warning, "gateway_missing"}.with("node", self_.name).with("why", obstacle));
+      self.write(obstacle.empty() ? event{severity::warning, "gateway_found"}
+                                        .with("node", self_.name)
+                                        .with("message", "this guest has reached a gateway; no action is needed")
+                                  : event{severity::warning, "gateway_missing"}
+                                        .with("node", self_.name)
+                                        .with("why", obstacle)
+                                        .with("message",
+                                              "this guest cannot reach the cluster, and keeps trying; check --seed and "
+                                              "that the seeds are running"));
       view_.set_obstacle(std::move(obstacle));
     }
     apply_view(self);
