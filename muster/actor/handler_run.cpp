@@ -55,7 +55,7 @@ void handler_run::begin_span(const message_type& type, duration wait_time) {
   *trace_of_turn() = share(span_->context);
 }
 
-void handler_run::finish(request_outcome outcome) noexcept {
+[[gnu::flatten]] void handler_run::finish(request_outcome outcome) noexcept {
   if (begun_at_ == instant_never) return;
   const instant now = std::max(actor_.shared_kernel()->instruments().clock(), begun_at_);
   const duration handler_time = now - std::exchange(begun_at_, instant_never);
@@ -64,7 +64,10 @@ void handler_run::finish(request_outcome outcome) noexcept {
     figures_->handle_finished(outcome, handler_time);
     actor_.totals().handle_finished(handler_time);
   }
-  if (!span_) return;
+  if (span_) end_span(outcome, handler_time);
+}
+
+void handler_run::end_span(request_outcome outcome, duration handler_time) noexcept {
   span_->handler_time = handler_time;
   span_->outcome = outcome;
   call_hook(actor_.shared_kernel()->instruments().hooks.on_end);

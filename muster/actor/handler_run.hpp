@@ -43,7 +43,9 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   void finish(request_outcome outcome) noexcept;
 
  private:
-  void begin_span(const message_type& type, duration wait_time);
+  // Spans stay out of line, because the callers inline all else that each measured message needs.
+  [[gnu::noinline]] void begin_span(const message_type& type, duration wait_time);
+  [[gnu::noinline]] void end_span(request_outcome outcome, duration handler_time) noexcept;
   template <typename Hook>
   void call_hook(const Hook& hook) noexcept;
 

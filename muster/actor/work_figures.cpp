@@ -5,22 +5,26 @@
 namespace muster::actor_kernel {
 namespace {
 
-inline void add_to_histogram(const auto& counters, std::size_t start, duration time) noexcept {
+inline void add_to_histogram(auto add, std::size_t start, duration time) noexcept {
   const auto& bounds_us = time_histogram::bounds_us;
-  std::size_t bucket = 0;
+  add(start, static_cast<std::uint64_t>(time.count()));
+  if (time <= std::chrono::microseconds{bounds_us.front()}) return add(start + 1, 1);
+  std::size_t bucket = 1;
   while (bucket < bounds_us.size() && time > std::chrono::microseconds{bounds_us[bucket]}) ++bucket;
-  counters.add(start, static_cast<std::uint64_t>(time.count()));
-  counters.add(start + 1 + bucket);
+  add(start + 1 + bucket, 1);
 }
 
 }  // namespace
 
-void work_figures::handle_begun(duration waited) noexcept { add_to_histogram(counters_.local(), wait_index, waited); }
+void work_figures::handle_begun(duration waited) noexcept {
+  counters_.update([waited](auto add) { add_to_histogram(add, wait_index, waited); });
+}
 
 void work_figures::handle_finished(request_outcome outcome, duration took) noexcept {
-  const auto counters = counters_.local();
-  counters.add(static_cast<std::size_t>(outcome));
-  add_to_histogram(counters, handler_index, took);
+  counters_.update([outcome, took](auto add) {
+    add(static_cast<std::size_t>(outcome), 1);
+    add_to_histogram(add, handler_index, took);
+  });
 }
 
 std::uint64_t work_figures::queued_count() const noexcept {

@@ -40,12 +40,12 @@ inline constexpr std::size_t work_kind_count = 4;
 /// The metrics of one service, singleton or kind of entities on this node, or of its calls of `run_blocking`.
 /// Thread-safe.
 struct work_figures {
-  void handle_entered() noexcept { counters_.local().add(entered_index); }
-  void handle_left() noexcept { counters_.local().add(left_index); }
+  void handle_entered() noexcept { counters_.increment(entered_index); }
+  void handle_left() noexcept { counters_.increment(left_index); }
   void handle_begun(duration waited) noexcept;
   void handle_finished(request_outcome outcome, duration took) noexcept;
   /// For a message that no handler has seen.
-  void count(request_outcome outcome) noexcept { counters_.local().add(static_cast<std::size_t>(outcome)); }
+  void count(request_outcome outcome) noexcept { counters_.increment(static_cast<std::size_t>(outcome)); }
 
   /// The argument is an index into `request_outcome_names`.
   [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
@@ -79,7 +79,7 @@ inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "
 
 /// Counts the outcomes of this node's asks of one service, singleton or kind of entities. Thread-safe.
 struct ask_figures {
-  void count(ask_outcome outcome) noexcept { counters_.local().add(static_cast<std::size_t>(outcome)); }
+  void count(ask_outcome outcome) noexcept { counters_.increment(static_cast<std::size_t>(outcome)); }
   /// The argument is an index into `ask_outcome_names`.
   [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
 

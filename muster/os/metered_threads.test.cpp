@@ -44,7 +44,7 @@ TEST(thread_counters, are_exact_with_more_threads_than_slots_and_after_their_exi
   thread_counters<1> counters;
   for (int wave = 0; wave < 2; ++wave) {
     run_in_threads(thread_slots_max + 16, [&] {
-      for (int i = 0; i < 10'000; ++i) counters.local().add(0);
+      for (int i = 0; i < 10'000; ++i) counters.increment(0);
     });
   }
   EXPECT_EQ(counters.total(0), 2 * (thread_slots_max + 16) * 10'000);

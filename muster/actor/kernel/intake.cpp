@@ -36,7 +36,7 @@ tell_outcome intake::refuse_stopped(const message_type& type, on_refusal refusal
   return tell_outcome::stopped;
 }
 
-bool intake::try_begin_observed(envelope& item) {
+[[gnu::flatten]] bool intake::try_begin_observed(envelope& item) {
   const request_ptr& request = item.request;
   // Brief system actors are not traced or measured, because their work for one message serves many senders.
   if ((item.trace || meter_.shared() != nullptr) && !item.is_encoded && !owner_.can_run_inline()) {
@@ -44,7 +44,10 @@ bool intake::try_begin_observed(envelope& item) {
     owner_.work().run = new handler_run{
         owner_, {*item.type(), meter_.shared(), item.queued_at, request ? request->time.deadline : instant_never}};
   }
-  if (!request) return true;
+  return !request || try_take(request);
+}
+
+bool intake::try_take(const request_ptr& request) {
   if (!request->try_take()) {
     admission_.handle_missed(*request);
     owner_.work().finish_run(request_outcome::expired);

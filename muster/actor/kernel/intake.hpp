@@ -67,6 +67,8 @@ class intake {
 
  private:
   [[nodiscard]] bool try_begin_observed(envelope& item);
+  /// Takes a request for its handler. Returns false if its ask has withdrawn it.
+  [[nodiscard, gnu::noinline]] bool try_take(const request_ptr& request);
 
   cell& owner_;
   const std::size_t capacity_;

@@ -19,7 +19,7 @@ constexpr message_type drained_operation{"on_drained", {}};
 constexpr message_type start_operation{"its start", {}};
 constexpr message_type stop_operation{"its stop", {}};
 
-[[gnu::noinline]] void release_all(work_context& work) noexcept {
+[[gnu::noinline, gnu::flatten]] void release_all(work_context& work) noexcept {
   work.run.reset();
   work.trace.reset();
   work.request.reset();

@@ -7,7 +7,6 @@ namespace muster::actor_kernel {
 namespace {
 
 static_assert(thread_slots_max == std::numeric_limits<std::uint64_t>::digits);
-constexpr std::size_t slot_not_chosen = thread_slots_max + 1;
 
 std::atomic<std::uint64_t> taken_slots{0};  // one bit for each
 // This is not a member of the lease, because the destructors of other thread-local objects may still send messages.
@@ -32,9 +31,11 @@ class slot_lease {
   [[nodiscard]] static std::uint64_t own_bit() noexcept { return std::uint64_t{1} << own_slot; }
 };
 
-[[gnu::noinline]] void lease_slot() noexcept { thread_local const slot_lease held; }
+void lease_slot() noexcept { thread_local const slot_lease held; }
 
 }  // namespace
+
+std::size_t known_thread_slot() noexcept { return own_slot; }
 
 std::size_t this_thread_slot() noexcept {
   if (own_slot == slot_not_chosen) lease_slot();

@@ -15,6 +15,10 @@ inline constexpr std::size_t thread_slots_max = 64;
 /// this thread's first call, or if the thread is exiting.
 [[nodiscard]] std::size_t this_thread_slot() noexcept;
 
+inline constexpr std::size_t slot_not_chosen = thread_slots_max + 1;
+/// Like `this_thread_slot`, but returns `slot_not_chosen` instead of choosing a slot.
+[[nodiscard]] std::size_t known_thread_slot() noexcept;
+
 /// An array of exact counters that many threads increase often, and that is read rarely. Each thread writes to a shard
 /// of its own, so it needs no atomic addition and shares no cache line. Thread-safe.
 template <std::size_t Size>
@@ -24,26 +28,6 @@ class thread_counters {
   };
 
  public:
-  /// Only the thread that has called `local` may use it.
-  class writer {
-   public:
-    void add(std::size_t index, std::uint64_t amount = 1) const noexcept {
-      std::atomic<std::uint64_t>& value = shard_.values[index];
-      if (is_shared_) {
-        value.fetch_add(amount, std::memory_order_relaxed);
-      } else {
-        value.store(value.load(std::memory_order_relaxed) + amount, std::memory_order_relaxed);
-      }
-    }
-
-   private:
-    friend class thread_counters;
-    writer(shard& target, bool is_shared) noexcept : shard_{target}, is_shared_{is_shared} {}
-
-    shard& shard_;
-    const bool is_shared_;
-  };
-
   thread_counters() = default;
   thread_counters(const thread_counters&) = delete;
   thread_counters& operator=(const thread_counters&) = delete;
@@ -51,10 +35,18 @@ class thread_counters {
     for (const auto& own : by_slot_) delete own.load(std::memory_order_acquire);
   }
 
-  [[nodiscard]] writer local() noexcept {
-    const std::size_t slot = this_thread_slot();
-    shard* const own = slot < thread_slots_max ? shard_of(slot) : nullptr;
-    return {own != nullptr ? *own : shared_, /*is_shared=*/own == nullptr};
+  /// Calls `change(add)`, where `add(index, amount)` increases one counter.
+  template <typename Change>
+  void update(Change change) noexcept {
+    shard* const own = by_slot_[known_thread_slot()].load(std::memory_order_relaxed);
+    if (own == nullptr) return update_without_shard(change);
+    change([own](std::size_t index, std::uint64_t amount) {
+      std::atomic<std::uint64_t>& value = own->values[index];
+      value.store(value.load(std::memory_order_relaxed) + amount, std::memory_order_relaxed);
+    });
+  }
+  void increment(std::size_t index) noexcept {
+    update([index](auto add) { add(index, 1); });
   }
 
   [[nodiscard]] std::uint64_t total(std::size_t index) const noexcept {
@@ -67,18 +59,20 @@ class thread_counters {
   }
 
  private:
-  /// Null if there is no memory.
-  [[nodiscard]] shard* shard_of(std::size_t slot) noexcept {
-    shard* own = by_slot_[slot].load(std::memory_order_relaxed);
-    if (own == nullptr) [[unlikely]] {
-      own = new (std::nothrow) shard;
-      by_slot_[slot].store(own, std::memory_order_release);
-    }
-    return own;
+  /// Updates the shared shard, and gives this thread its own for later updates, if a slot and memory are available.
+  template <typename Change>
+  [[gnu::noinline]] void update_without_shard(Change change) noexcept {
+    change([this](std::size_t index, std::uint64_t amount) {
+      shared_.values[index].fetch_add(amount, std::memory_order_relaxed);
+    });
+    const std::size_t slot = this_thread_slot();
+    if (slot == thread_slots_max || by_slot_[slot].load(std::memory_order_relaxed) != nullptr) return;
+    by_slot_[slot].store(new (std::nothrow) shard, std::memory_order_release);
   }
 
-  std::array<std::atomic<shard*>, thread_slots_max> by_slot_{};  // owned; a slot's next thread continues its shard
-  shard shared_;                                                 // for the threads that have no slot
+  /// Owns the shards. A slot's next thread continues its shard. The entries from `thread_slots_max` on stay null.
+  std::array<std::atomic<shard*>, slot_not_chosen + 1> by_slot_{};
+  shard shared_;
 };
 
 }  // namespace muster::actor_kernel
