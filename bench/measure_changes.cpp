@@ -20,10 +20,10 @@ struct grid_with_admins {
 // icegridregistry.
 void measure_add(context& env, int slaves, std::string_view slaves_label,
                  const std::map<std::size_t, std::vector<target>>& targets_by_in_flight) {
-  const Ice::CommunicatorHolder client{make_client()};
+  const Ice::CommunicatorHolder client{make_client(env.tls)};
   std::vector<grid_with_admins> setups;
   for (const auto contender : env.settings.products) {
-    grid_with_admins setup{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves)};
+    grid_with_admins setup{.replicas = start_grid(env.settings.programs, contender, env.folder, slaves, env.tls)};
     setup.admins = admins(client.communicator(), *setup.replicas.master, client_connections);
     setups.push_back(std::move(setup));
   }
@@ -59,6 +59,10 @@ void measure_add_alone(context& env) {
 void measure_add_with_slaves(context& env) {
   measure_add(env, /*slaves=*/3, "3 slaves",
               {{1, {at_least(1.5, times_stock)}}, {16, {at_least(10, times_stock)}}, {128, {}}});
+}
+
+void measure_add_with_tls(context& env) {
+  measure_add(env, /*slaves=*/3, "3 slaves", {{1, {}}, {16, {at_least(5, times_stock)}}});
 }
 
 void measure_registering_again(context& env) {

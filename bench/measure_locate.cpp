@@ -35,7 +35,7 @@ void register_names(const registry& master, located_kind kind) {
     case located_kind::object: fill_objects(master, name_count); break;
     case located_kind::adapter: fill_adapters(master, name_count); break;
     case located_kind::group: {
-      const Ice::CommunicatorHolder client{make_client()};
+      const Ice::CommunicatorHolder client{make_client(master.tls())};
       run_all(name_count * 3, /*in_flight=*/128,
               register_member_calls(locator_registries(client.communicator(), master, client_connections)));
       break;
@@ -69,7 +69,7 @@ std::vector<locate_service> start_locate_services(context& env, const Ice::Commu
                                                   bool with_constant_servant) {
   std::vector<locate_service> services;
   for (const auto contender : env.settings.products) {
-    auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0);
+    auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0, env.tls);
     register_names(*grid.master, kind);
     locate_service service;
     service.replica = std::move(grid.master);
@@ -115,8 +115,8 @@ void compare_rates(context& env, std::vector<locate_service>& services, located_
 }
 
 void measure_rate(context& env, located_kind kind, std::string_view label, std::vector<target> targets) {
-  const Ice::CommunicatorHolder client{make_client()};
-  auto services = start_locate_services(env, client.communicator(), kind, /*with_constant_servant=*/true);
+  const Ice::CommunicatorHolder client{make_client(env.tls)};
+  auto services = start_locate_services(env, client.communicator(), kind, /*with_constant_servant=*/env.tls == nullptr);
   compare_rates(env, services, kind, name_count, label, std::move(targets));
 }
 
@@ -128,6 +128,10 @@ void measure_rate(context& env, located_kind kind, std::string_view label, std::
 void measure_locate_object(context& env) {
   measure_rate(env, located_kind::object, "a well-known object",
                {at_least(1.9, times_stock), at_least(0.9, times_constant)});
+}
+
+void measure_locate_with_tls(context& env) {
+  measure_rate(env, located_kind::object, "a well-known object", {at_least(1.5, times_stock)});
 }
 
 void measure_locate_adapter(context& env) {

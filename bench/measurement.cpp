@@ -1,5 +1,7 @@
 #include "bench/measurement.hpp"
 
+#include <utility>
+
 #include <fmt/format.h>
 
 namespace muster::bench {
@@ -8,6 +10,20 @@ namespace {
 
 // With this many calls in flight, the master commits large batches, and the client's queues still stay short.
 constexpr std::size_t fill_in_flight = 256;
+
+// Runs a measurement with a new CA, and marks its rows.
+template <void (*Measure)(context&)>
+void with_tls(context& env) {
+  const certificate_authority authority{env.folder.make("tls")};
+  std::vector<row> rows;
+  context tls_env{env.settings, env.folder, rows, &authority};
+  Measure(tls_env);
+  for (auto& line : rows) {
+    line.measurement += "-tls";
+    line.label += ", TLS";
+    env.rows.push_back(std::move(line));
+  }
+}
 
 }  // namespace
 
@@ -20,6 +36,8 @@ const std::vector<measurement>& all_measurements() {
       {"add-alone", "durable addObjectWithType without a slave, with 1, 16 and 128 in flight", measure_add_alone},
       {"add-slaves", "durable addObjectWithType with three slaves, with 1, 16 and 128 in flight",
        measure_add_with_slaves},
+      {"locate-tls", "locate-object with mutual TLS", with_tls<measure_locate_with_tls>},
+      {"add-slaves-tls", "add-slaves with mutual TLS, with 1 and 16 in flight", with_tls<measure_add_with_tls>},
       {"register-again", "an adapter registers the proxy that it has registered before", measure_registering_again},
       {"many", "100,000 objects: memory, restart, new slave, slave that returns after missing 100 changes",
        measure_100k_objects},
@@ -45,13 +63,13 @@ const std::vector<measurement>& all_measurements() {
 
 void fill_objects(const registry& master, std::uint64_t count) {
   print_progress(fmt::format("  filling {} with {} objects", to_text(master.contender()), count));
-  const Ice::CommunicatorHolder client{make_client()};
+  const Ice::CommunicatorHolder client{make_client(master.tls())};
   run_all(count, fill_in_flight, add_object_calls(admins(client.communicator(), master, client_connections)));
 }
 
 void fill_adapters(const registry& master, std::uint64_t count) {
   print_progress(fmt::format("  filling {} with {} adapters", to_text(master.contender()), count));
-  const Ice::CommunicatorHolder client{make_client()};
+  const Ice::CommunicatorHolder client{make_client(master.tls())};
   run_all(count, fill_in_flight,
           register_adapter_calls(locator_registries(client.communicator(), master, client_connections), count));
 }

@@ -36,6 +36,7 @@ struct context {
   const run_settings& settings;
   work_directory& folder;
   std::vector<row>& rows;
+  const certificate_authority* tls = nullptr;  ///< set only for the measurements with TLS
 
   [[nodiscard]] timed_load load_with(std::size_t in_flight) const {
     return {in_flight, settings.warm_up, settings.length};
@@ -54,6 +55,7 @@ struct measurement {
 
 // measure_locate.cpp
 void measure_locate_object(context& env);
+void measure_locate_with_tls(context& env);
 void measure_locate_adapter(context& env);
 void measure_locate_group(context& env);
 void measure_latency(context& env);
@@ -70,6 +72,7 @@ void measure_idle(context& env);
 // measure_changes.cpp
 void measure_add_alone(context& env);
 void measure_add_with_slaves(context& env);
+void measure_add_with_tls(context& env);
 void measure_registering_again(context& env);
 // measure_size.cpp
 void measure_100k_objects(context& env);

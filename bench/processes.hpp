@@ -59,6 +59,8 @@ class process {
   /// The end of the log file, for error messages.
   [[nodiscard]] std::string log_tail() const;
 
+  void wait() { reap(/*should_wait=*/true); }  ///< Waits until the process exits by itself.
+
   void kill();  ///< Sends SIGKILL and waits for the exit.
   /// Sends SIGTERM and waits for the exit. Falls back to SIGKILL after 20 s: icegridregistry may ignore SIGTERM.
   void stop();

@@ -1,6 +1,7 @@
 #include "bench/registries.hpp"
 
 #include <fstream>
+#include <map>
 #include <stdexcept>
 #include <thread>
 #include <utility>
@@ -16,17 +17,26 @@ namespace {
 constexpr std::string_view instance_name = "Bench";
 constexpr auto startup_timeout = 120s;
 
+std::map<std::string, std::string> ice_tls_properties(const certificate_authority* tls, const std::string& name) {
+  if (tls == nullptr) return {};
+  auto properties = tls_properties(tls->issue(name));
+  properties["Ice.Plugin.IceSSL"] = "IceSSL:createIceSSL";
+  return properties;
+}
+
 }  // namespace
 
 std::string_view to_text(product contender) noexcept { return contender == product::stock ? "stock" : "muster"; }
 
-Ice::CommunicatorPtr make_client() {
+Ice::CommunicatorPtr make_client(const certificate_authority* tls) {
   Ice::InitializationData init_data;
   init_data.properties = Ice::createProperties();
   init_data.properties->setProperty("Ice.ACM.Timeout", "10");
   init_data.properties->setProperty("Ice.ACM.Client.Heartbeat", "3");  // 3 = always
   init_data.properties->setProperty("Ice.ACM.Client.Close", "0");      // 0 = never
   init_data.properties->setProperty("Ice.Override.CloseTimeout", "500");
+  for (const auto& [key, value] : ice_tls_properties(tls, "client")) init_data.properties->setProperty(key, value);
+  if (tls != nullptr) init_data.properties->setProperty("Ice.Override.Secure", "1");
   return Ice::initialize(init_data);
 }
 
@@ -50,7 +60,7 @@ registry::registry(const program_paths& programs, product contender, std::filesy
 void registry::write_configuration() const {
   std::ofstream file{folder_ / "registry.conf"};
   const auto write_endpoint = [&](std::string_view adapter, std::uint16_t port) {
-    file << fmt::format("IceGrid.Registry.{}.Endpoints=tcp -h 127.0.0.1 -p {}\n", adapter, port);
+    file << fmt::format("IceGrid.Registry.{}.Endpoints={}\n", adapter, loopback_endpoint(port, tls()));
   };
   file << fmt::format("IceGrid.InstanceName={}\n", instance_name);
   write_endpoint("Client", client_port_);
@@ -64,6 +74,8 @@ void registry::write_configuration() const {
     file << fmt::format("IceGrid.Registry.ReplicaName={}\nIce.Default.Locator={}\n", options_.replica,
                         options_.locator);
   }
+  for (const auto& [key, value] : ice_tls_properties(tls(), name())) file << fmt::format("{}={}\n", key, value);
+  if (tls() != nullptr && contender_ == product::muster) file << "Muster.Tls.RequireRoles=1\n";
   // icegridregistry needs a high limit: it sends its whole database to a slave in one message.
   if (contender_ == product::stock) file << "Ice.MessageSizeMax=1000000\n";
   if (!file.flush()) throw std::runtime_error{fmt::format("cannot write the configuration in {}", folder_.string())};
@@ -82,7 +94,7 @@ void registry::start_and_wait() {
   wait_until_it_answers();
 }
 
-std::string registry::client_endpoint() const { return fmt::format("tcp -h 127.0.0.1 -p {}", client_port_); }
+std::string registry::client_endpoint() const { return loopback_endpoint(client_port_, tls()); }
 
 std::string registry::locator_text() const { return fmt::format("{}/Locator:{}", instance_name, client_endpoint()); }
 
@@ -107,7 +119,7 @@ std::uint64_t registry::database_bytes() const {
 }
 
 void registry::wait_for_identity(const Ice::Identity& id, std::string_view failure_text) {
-  const Ice::CommunicatorHolder client{make_client()};
+  const Ice::CommunicatorHolder client{make_client(tls())};
   const auto locator =
       Ice::uncheckedCast<Ice::LocatorPrx>(client->stringToProxy(locator_text())->ice_invocationTimeout(10'000));
   const auto deadline = clock::now() + startup_timeout;
@@ -126,7 +138,11 @@ void registry::wait_for_identity(const Ice::Identity& id, std::string_view failu
                                        options_.replica, failure_text, last_answer, process_->log_tail())};
 }
 
-void registry::wait_until_it_answers() { wait_for_identity({"Query", std::string{instance_name}}, "does not answer"); }
+void registry::wait_until_it_answers() {
+  wait_for_identity({"Query", std::string{instance_name}}, "does not answer");
+  if (tls() == nullptr) return;
+  for (const auto port : {client_port_, server_port_, internal_port_}) tls()->require_mutual_tls(port);
+}
 
 void registry::wait_for_slave(const std::string& replica) {
   wait_for_identity({"Registry-" + replica, std::string{instance_name}}, "does not see " + replica);
@@ -134,16 +150,17 @@ void registry::wait_for_slave(const std::string& replica) {
 
 void registry::wait_for_object(const std::string& name) { wait_for_identity({name, ""}, "does not find " + name); }
 
-grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves) {
+grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves,
+                const certificate_authority* tls) {
   grid replicas;
   replicas.master = std::make_unique<registry>(
-      programs, contender, folder.make(fmt::format("{}-master", to_text(contender))), registry::options{});
+      programs, contender, folder.make(fmt::format("{}-master", to_text(contender))), registry::options{.tls = tls});
   replicas.master->start_and_wait();
   for (int n = 1; n <= slaves; ++n) {
     const auto name = fmt::format("Slave{}", n);
-    replicas.slaves.push_back(std::make_unique<registry>(programs, contender,
-                                                         folder.make(fmt::format("{}-{}", to_text(contender), name)),
-                                                         registry::options{name, replicas.master->locator_text(), {}}));
+    replicas.slaves.push_back(
+        std::make_unique<registry>(programs, contender, folder.make(fmt::format("{}-{}", to_text(contender), name)),
+                                   registry::options{name, replicas.master->locator_text(), {}, tls}));
     replicas.slaves.back()->start();
   }
   for (int n = 1; n <= slaves; ++n) {

@@ -13,6 +13,7 @@
 #include <IceGrid/Registry.h>
 
 #include "bench/processes.hpp"
+#include "bench/tls.hpp"
 
 namespace muster::bench {
 
@@ -27,19 +28,22 @@ struct program_paths {
   std::string own_program;  // this program, which also runs the server in constant_servant.hpp
 };
 
-/// A typical client communicator. It sends heartbeats, so that its admin sessions do not time out.
-[[nodiscard]] Ice::CommunicatorPtr make_client();
+/// A typical client communicator. It sends heartbeats, so that its admin sessions do not time out. With `tls`, it
+/// has a certificate, and refuses to use an endpoint without TLS.
+[[nodiscard]] Ice::CommunicatorPtr make_client(const certificate_authority* tls = nullptr);
 
 /// One replica of IceGrid (`product::stock`) or of Muster on loopback, with its own database. Both products get the
-/// same configuration, except for the message size limit, and keep their default thread pools.
+/// same configuration, except for the message size limit and certificate roles, and keep their default thread pools.
 class registry {
  public:
   struct options {
     std::string replica = "Master";
     /// For a slave, the proxy of the master's locator. Empty for a master.
-    std::string locator;
+    std::string locator{};
     /// An existing database to copy; empty for a new one.
-    std::filesystem::path database_from;
+    std::filesystem::path database_from{};
+    /// If set, all endpoints use mutual TLS. The CA must outlive the registry.
+    const certificate_authority* tls = nullptr;
   };
 
   registry(const program_paths& programs, product contender, std::filesystem::path folder, options settings);
@@ -52,6 +56,7 @@ class registry {
   [[nodiscard]] product contender() const noexcept { return contender_; }
   [[nodiscard]] const std::string& name() const noexcept { return options_.replica; }
   [[nodiscard]] bool is_slave() const noexcept { return !options_.locator.empty(); }
+  [[nodiscard]] const certificate_authority* tls() const noexcept { return options_.tls; }
   [[nodiscard]] std::string client_endpoint() const;
   /// The proxy of the replica's locator, in the form that clients use for `Ice.Default.Locator`.
   [[nodiscard]] std::string locator_text() const;
@@ -59,7 +64,8 @@ class registry {
   [[nodiscard]] std::filesystem::file_time_type database_written_at() const;
   [[nodiscard]] std::uint64_t database_bytes() const;
 
-  /// Waits until the replica answers locate requests. Throws if the process ends or two minutes pass.
+  /// Waits until the replica answers locate requests. Throws if the process ends or two minutes pass. With TLS, it
+  /// also throws if any endpoint does not require mutual TLS.
   void wait_until_it_answers();
   /// Call this on a master. Waits until it reports the slave `replica` as active.
   void wait_for_slave(const std::string& replica);
@@ -87,7 +93,8 @@ struct grid {
   std::unique_ptr<registry> master;
   std::vector<std::unique_ptr<registry>> slaves;
 };
-[[nodiscard]] grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves);
+[[nodiscard]] grid start_grid(const program_paths& programs, product contender, work_directory& folder, int slaves,
+                              const certificate_authority* tls = nullptr);
 
 /// Locator proxies to a replica, each with its own connection.
 [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> locators(const Ice::CommunicatorPtr& client,

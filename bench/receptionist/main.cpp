@@ -32,6 +32,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
        measure_large_cluster},
       {"guests", "a guest's whole life, its asks beside a member's, and 1,000 idle guests", measure_guests},
       {"remote-messages", "round trips, asks and a stream of messages between two processes", measure_remote_messages},
+      {"remote-tls", "round trips and a stream of messages between two processes, with mutual TLS", measure_remote_tls},
       {"local-actors", "registered actors within a process, compared with plain ones, CAF and SObjectizer",
        measure_local_actors},
       {"growth", "the time per open ask, child, watcher and timer, with 20,000 and 200,000", measure_growth},
@@ -101,6 +102,7 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
   app.add_option("--peer", out.peer.name)->group("");
   app.add_option("--listen", out.peer.listen)->group("");
   app.add_option("--seed", out.peer.seeds)->group("");
+  app.add_option("--tls-directory", out.peer.tls_directory)->group("");
   app.add_flag("--keep-majority", out.peer.keep_majority)->group("");
   app.add_flag("--spin", out.peer.should_spin)->group("");
   app.add_flag("--raw-peer", out.is_raw_peer)->group("");

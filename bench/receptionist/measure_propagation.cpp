@@ -25,7 +25,8 @@ std::vector<double> p50_and_p99(const std::vector<double>& samples) {
 // withdrawn before the next one.
 std::vector<double> one_change_at_a_time(receptionist_context& env, side contender, std::size_t subscriber_node,
                                          const std::vector<std::string>& muster_options = {}) {
-  peer_group nodes{env, contender, /*count=*/3, muster_options};
+  peer_group nodes{env, contender, /*count=*/3,
+                   contender == side::muster ? muster_options : std::vector<std::string>{}};
   auto& a = nodes[0];
   auto& b = nodes[subscriber_node];
   b.ask("follow one-change-key-0");

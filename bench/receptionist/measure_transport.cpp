@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "bench/interleaved.hpp"
 #include "bench/receptionist/measures.hpp"
@@ -51,6 +52,29 @@ struct remote_samples {
   std::vector<double> ask_segments;
   std::vector<double> integer_bytes;
 };
+
+/// A product's best round trips and its best stream, which may come from different settings.
+struct best_samples {
+  remote_samples samples;
+  std::string round_trip_setting;
+  std::string stream_setting;
+};
+
+best_samples best_of(const std::map<std::string, remote_samples>& by_setting) {
+  best_samples best;
+  for (const auto& [setting, samples] : by_setting) {
+    if (best.samples.stream_rate.empty()) best = {samples, setting, setting};
+    if (median(samples.stream_rate) > median(best.samples.stream_rate)) {
+      best.samples.stream_rate = samples.stream_rate;
+      best.stream_setting = setting;
+    }
+    if (median(samples.round_trip_us) < median(best.samples.round_trip_us)) {
+      best.samples.round_trip_us = samples.round_trip_us;
+      best.round_trip_setting = setting;
+    }
+  }
+  return best;
+}
 
 /// Two connected processes that form no cluster: those of CAF, or of bare TCP.
 struct connected_pair {
@@ -101,12 +125,7 @@ struct remote_comparison {
 std::vector<row> remote_comparison::rows() const {
   const std::string measurement = "remote-messages";
   const std::string round_trip = "round trip between actors of two processes, mean";
-  remote_samples caf;  // the best setting for each row
-  for (const auto& [setting, samples] : caf_by_setting) {
-    if (caf.stream_rate.empty()) caf = samples;
-    if (median(samples.stream_rate) > median(caf.stream_rate)) caf.stream_rate = samples.stream_rate;
-    if (median(samples.round_trip_us) < median(caf.round_trip_us)) caf.round_trip_us = samples.round_trip_us;
-  }
+  const auto caf = best_of(caf_by_setting).samples;
   return {
       {.measurement = measurement,
        .label = "small messages to another process",
@@ -158,6 +177,44 @@ void measure_remote_messages(receptionist_context& env) {
     n == env.sides.size() ? comparison.sample_bare_tcp(env) : comparison.sample_caf(env);
   });
   for (auto& line : comparison.rows()) env.rows.push_back(std::move(line));
+}
+
+void measure_remote_tls(receptionist_context& env) {
+  // Erlang's TLS passes each message through further Erlang processes, so the best number of schedulers, and whether
+  // they should spin, depend on the machine. Each row takes the best setting.
+  const std::vector<std::vector<std::string>> erlang_settings{
+      {}, {"+sbwt", "none", "+zdbbl", "32768"}, {"+S", "1"}, {"+S", "1", "+sbwt", "very_long"}};
+  const certificate_authority authority{env.folder.make("tls")};
+  const auto sample = [&](side contender, const std::vector<std::string>& options, remote_samples& samples) {
+    peer_group nodes{env, contender, /*count=*/2, options, &authority};
+    nodes[1].ask("echo");
+    samples.add_round_trip(env, nodes[0]);
+    samples.add_stream(env, nodes[0]);
+  };
+  remote_samples own;
+  std::map<std::string, remote_samples> erlang_by_setting;
+  interleaved(env.rounds, env.sides.size(), [&](std::size_t n) {
+    if (env.sides[n] == side::muster) return sample(side::muster, {}, own);
+    for (const auto& flags : erlang_settings) {
+      const auto setting = flags.empty() ? "pg: defaults" : fmt::format("pg: {}", fmt::join(flags, " "));
+      sample(side::pg, flags, erlang_by_setting[setting]);
+    }
+  });
+  const auto erlang = best_of(erlang_by_setting);
+  env.rows.push_back({.measurement = "remote-tls",
+                      .label = "small messages to another process, TLS",
+                      .unit = "1/s",
+                      .stock = erlang.samples.stream_rate,
+                      .muster = own.stream_rate,
+                      .targets = {at_least(4, times_stock)},
+                      .remark = erlang.stream_setting});
+  env.rows.push_back({.measurement = "remote-tls",
+                      .label = "round trip between actors of two processes, mean, TLS",
+                      .unit = "µs",
+                      .stock = erlang.samples.round_trip_us,
+                      .muster = own.round_trip_us,
+                      .targets = {at_most(1, times_stock)},
+                      .remark = erlang.round_trip_setting});
 }
 
 void measure_threads(receptionist_context& env) {

@@ -26,6 +26,7 @@ void measure_large_cluster(receptionist_context& env);
 void measure_guests(receptionist_context& env);
 // measure_transport.cpp
 void measure_remote_messages(receptionist_context& env);
+void measure_remote_tls(receptionist_context& env);
 void measure_threads(receptionist_context& env);
 // measure_actors.cpp
 void measure_local_actors(receptionist_context& env);

@@ -4,6 +4,7 @@
 #include <future>
 #include <mutex>
 
+#include "bench/tls.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/muster.hpp"
 
@@ -41,6 +42,9 @@ std::shared_ptr<cluster::node> join(actor_system& system, const muster_node_opti
   options.seeds = settings.seeds;
   options.keep_majority = settings.keep_majority;
   options.more.membership.majority_delay = muster_node_options::majority_delay;
+  if (!settings.tls_directory.empty()) {
+    for (const auto& [key, value] : tls_properties(settings.tls_directory)) options.properties[key] = value;
+  }
   return cluster::join(system, options);
 }
 

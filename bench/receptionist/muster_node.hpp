@@ -26,6 +26,7 @@ struct muster_node_options {
   bool keep_majority{false};
   bool should_spin{false};  ///< whether an idle thread of the actor pool spins for `spin_time` before it sleeps
   bool is_guest{false};
+  std::string tls_directory{};  ///< from `certificate_authority::issue`; empty for a node without TLS
   /// With `keep_majority`: how long members must be unreachable before the smaller side of a partition leaves.
   static constexpr std::chrono::seconds majority_delay{2};
   static constexpr std::chrono::milliseconds spin_time{1};

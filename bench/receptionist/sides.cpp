@@ -1,6 +1,7 @@
 #include "bench/receptionist/sides.hpp"
 
 #include <cstdlib>
+#include <fstream>
 #include <initializer_list>
 #include <stdexcept>
 #include <utility>
@@ -15,7 +16,7 @@ namespace {
 
 constexpr const char* cookie = "bench-receptionist";
 
-std::string free_address() { return fmt::format("tcp -h 127.0.0.1 -p {}", free_port()); }
+std::string free_address() { return loopback_endpoint(free_port(), /*tls=*/nullptr); }
 
 std::string pg_name(std::string_view name) { return fmt::format("{}@127.0.0.1", name); }
 
@@ -36,6 +37,22 @@ std::vector<std::string> muster_command(const std::string& program, std::string_
   if (!listen.empty()) command.insert(command.end(), {"--listen", listen});
   for (const auto& seed : seeds) command.insert(command.end(), {"--seed", seed});
   return command;
+}
+
+/// The flags with which an Erlang node uses TLS distribution at `port`. Writes their options file into `directory`,
+/// which comes from `certificate_authority::issue`.
+std::vector<std::string> pg_tls_flags(const std::filesystem::path& directory, std::uint16_t port) {
+  const auto common = fmt::format(R"({{cacertfile, "{0}/ca.pem"}}, {{certfile, "{0}/cert.pem"}},
+      {{keyfile, "{0}/key.pem"}}, {{verify, verify_peer}}, {{versions, ['tlsv1.3']}}, {{ciphers, "{1}"}})",
+                                  directory.string(), tls_cipher_suite);
+  const auto path = directory / "erlang.conf";
+  std::ofstream file{path};
+  file << fmt::format("[{{server, [{}, {{fail_if_no_peer_cert, true}}]}},\n", common);
+  file << fmt::format(" {{client, [{}]}}].\n", common);
+  if (!file.flush()) throw std::runtime_error{fmt::format("cannot write {}", path.string())};
+  std::vector<std::string> flags{"-proto_dist", "inet_tls", "-ssl_dist_optfile", path};
+  flags.insert(flags.end(), {"-kernel", "inet_dist_listen_min", std::to_string(port)});
+  return flags;
 }
 
 }  // namespace
@@ -63,26 +80,31 @@ std::vector<std::string> pg_environment::command(const std::string& name, const 
 }
 
 peer_group::peer_group(receptionist_context& env, side contender, std::size_t count,
-                       const std::vector<std::string>& muster_options) {
+                       const std::vector<std::string>& options, const certificate_authority* tls) {
   const auto folder = env.folder.make(std::string{to_text(contender)});
   std::vector<std::string> others;
   for (std::size_t i = 0; i < count; ++i) {
     const std::string name(1, static_cast<char>('a' + i));
     const auto log = folder / (name + ".log");
+    const auto port = free_port();
     if (contender == side::pg) {
       if (!env.pg) env.pg.emplace(env.folder, env.pg_source);
-      nodes_.emplace_back("pg " + name, env.pg->command(name, others), log);
+      auto flags = tls != nullptr ? pg_tls_flags(tls->issue(name), port) : std::vector<std::string>{};
+      flags.insert(flags.end(), options.begin(), options.end());
+      nodes_.emplace_back("pg " + name, env.pg->command(name, others, flags), log);
       others.push_back(name);
     } else {
-      const auto address = count > 1 ? free_address() : std::string{};
+      const auto address = count > 1 ? loopback_endpoint(port, tls) : std::string{};
       auto command = muster_command(env.own_program, name, address, others);
-      command.insert(command.end(), muster_options.begin(), muster_options.end());
+      command.insert(command.end(), options.begin(), options.end());
+      if (tls != nullptr) command.insert(command.end(), {"--tls-directory", tls->issue(name)});
       nodes_.emplace_back("muster " + name, command, log);
       others.push_back(address);
       first_address_ = others.front();
     }
     // An Erlang node connects to the earlier nodes when it starts, so wait for each node before starting the next.
     nodes_.back().ask(fmt::format("members {}", i + 1));
+    if (tls != nullptr) tls->require_mutual_tls(port);
   }
   for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
 }

@@ -12,6 +12,7 @@
 #include "bench/processes.hpp"
 #include "bench/receptionist/peer_process.hpp"
 #include "bench/report.hpp"
+#include "bench/tls.hpp"
 
 namespace muster::bench {
 
@@ -69,8 +70,9 @@ struct receptionist_context {
 /// A cluster of either Erlang or Muster nodes. Each node is a process. The nodes are named a, b, c and so on.
 class peer_group {
  public:
+  /// `options` are added to each node's command line. With `tls`, throws unless each node requires mutual TLS.
   peer_group(receptionist_context& env, side contender, std::size_t count = 3,
-             const std::vector<std::string>& muster_options = {});
+             const std::vector<std::string>& options = {}, const certificate_authority* tls = nullptr);
   struct all_at_once {};
   /// For a large cluster, whose nodes are numbered. Muster's only seed is the first node.
   peer_group(receptionist_context& env, side contender, std::size_t count, all_at_once);
