@@ -68,7 +68,7 @@ class FailingDiskTest(FoundedGridTest):
         file.write_text(file.read_text().replace("</server>", "<env>A=1</env></server>"))
         update = ("app", "update", file, "--rolling")
         set_disk_fails(self.agent, True)
-        self.assertIn("runs on", self.founder.muster(*update, status=1))
+        self.assertIn("left running", self.founder.muster(*update, status=1))
         self.assertIn("when their nodes work again: web-1", self.founder.muster(*update, "--allow-down"))
         self.assertTrue(is_alive(self.pid))
         set_disk_fails(self.agent, False)

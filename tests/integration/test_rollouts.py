@@ -189,7 +189,7 @@ class OutageTest(RolloutTest):
         self.wait_ports(1)
         pids = self.servers("pid")
         file.unlink()
-        self.assertIn("runs on", self.muster("app", "undo", "web", status=1))
+        self.assertIn("left running", self.muster("app", "undo", "web", status=1))
         self.assertEqual(self.servers("pid"), pids)
 
 
@@ -202,11 +202,11 @@ class CheckTest(RolloutTest):
         self.assertNotIn("s3cret", text)
         pids = self.servers("pid")
         for options in (("--dir", "/missing"), ("--env-file", "/missing"), ("--", "/missing"), ("--", file)):
-            self.assertRegex(self.muster("run", "web", "--keep", *options, status=1), f"runs on.*{options[1]}")
+            self.assertRegex(self.muster("run", "web", "--keep", *options, status=1), f"left running.*{options[1]}")
         script = self.folder / "script"
         script.write_bytes(b"#!/bin/sh\r\nexec ./web\r\n")
         script.chmod(0o755)
-        self.assertRegex(self.muster("run", "web", "--keep", "--", script, status=1), "runs on.*its interpreter")
+        self.assertRegex(self.muster("run", "web", "--keep", "--", script, status=1), "left running.*its interpreter")
         file.write_text("A='1\n")
         self.assertIn("no closing quote", self.muster(*RESTART, "web-1", status=1))
         self.assertIn("no closing quote", self.agent.api(self.agent.token).post("/servers/web-1/restart", status=503))

@@ -118,7 +118,8 @@ void check_next_start(service& replica, const descriptor::server_entry& next, co
                          node = next.node](result<void> checked) {
     if (!checked) {
       checked.error().message.insert(
-          0, fmt::format("server '{}' runs on, since node '{}' could not start it again: ", id, node));
+          0,
+          fmt::format("server '{}' was left running, because its replacement cannot start on node '{}': ", id, node));
     }
     strand.post([answer, checked] { answer(checked ? admin_result<void>{} : registry::refuse(checked.error())); });
   };
