@@ -21,7 +21,7 @@ class any_duration {
  public:
   // NOLINTBEGIN(google-explicit-constructor): the implicit conversions are this type's purpose
   constexpr any_duration() noexcept = default;
-  /// Takes a type that is no `std::chrono::duration` but converts to one, such as `std::atomic<duration>`.
+  /// Accepts a type that is not a `std::chrono::duration` but converts to one, such as `std::atomic<duration>`.
   template <std::convertible_to<duration> T>
   requires(!std::same_as<std::remove_cvref_t<T>, any_duration> && !chrono_duration<T>) constexpr any_duration(T&& value)
       : value_{static_cast<duration>(std::forward<T>(value))} {}

@@ -16,14 +16,15 @@ struct record {
   friend bool operator==(const record&, const record&) = default;
 };
 
-/// A call to the port, as the effect of a core.
+/// Describes a call to `port`. A core returns it as an effect, and the core's driver makes the call.
 struct request {
-  /// The version to expect, and the new value. Nothing for a read.
+  /// For a write, the expected version and the new value. For a read, nullopt.
   std::optional<record> replacement;
 };
 
-/// One record in an arbiter. Both operations are linearizable, may be called from any thread, and do not block. Each
-/// calls `done` once within a time limit, on any thread but not inside the call, unless the port is destroyed first.
+/// The interface to one record in an arbiter. Both operations are linearizable, may be called from any thread, and do
+/// not block. Each calls `done` once within a time limit, on any thread but not inside the call, unless the port is
+/// destroyed first.
 class port {
  public:
   using answer = std::function<void(result<record>)>;

@@ -6,7 +6,7 @@
 
 namespace muster {
 
-/// Changes only A to Z, whatever the locale.
+/// Converts A to Z to lower case and keeps all other bytes, whatever the locale.
 [[nodiscard]] inline std::string in_lower_case(std::string_view text) {
   std::string out{text};
   for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

@@ -15,7 +15,7 @@ namespace muster {
 /// Ignores the padding, which may be missing, and the bits after the last whole byte. Returns nullopt if any other
 /// character is not in the standard alphabet; that includes white space.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
-/// Empty if the text is not Base64.
+/// Like `from_base64`, but returns an empty vector if the text is not Base64.
 [[nodiscard]] bytes bytes_from_base64(std::string_view text);
 
 }  // namespace muster

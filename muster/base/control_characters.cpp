@@ -10,7 +10,7 @@
 namespace muster {
 namespace {
 
-/// A whole character, or one byte that is not valid UTF-8. `text` must not be empty.
+/// Returns the first UTF-8 character, or only the first byte if that character is invalid. `text` must not be empty.
 std::string_view first_character_of(std::string_view text) noexcept {
   return text.substr(0, std::max<std::size_t>(utf8_length(text), 1));
 }
@@ -51,7 +51,7 @@ std::string escape_controls_in_json(std::string json) {
   for (std::string_view rest = json; !rest.empty();) {
     const auto character = first_character_of(rest);
     rest.remove_prefix(character.size());
-    // In both cases the last byte is the code point.
+    // For U+007F to U+009F, the last byte of the UTF-8 form equals the code point.
     if (character == "\x7f" || (character.size() > 1 && is_control_character(character))) {
       out += fmt::format("\\u{:04x}", static_cast<unsigned char>(character.back()));
     } else {

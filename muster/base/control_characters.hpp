@@ -3,8 +3,9 @@
 #include <string>
 #include <string_view>
 
-/// Keeps users' text from steering a terminal. The *control characters* are U+0000 to U+001F and U+007F to U+009F. A
-/// byte that is not valid UTF-8 counts as one too, because a terminal with another encoding may obey it.
+/// Functions that keep users' text from sending escape sequences to a terminal. The *control characters* are U+0000 to
+/// U+001F and U+007F to U+009F. A byte that is not valid UTF-8 also counts, because a terminal with another encoding
+/// may interpret it as a control character.
 namespace muster {
 
 [[nodiscard]] bool has_control_character(std::string_view text) noexcept;

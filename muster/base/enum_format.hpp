@@ -18,7 +18,7 @@ concept formatted_by_name = formats_by_name<Enum> && !requires(Enum value) {
 
 }  // namespace muster
 
-/// This specialisation fixes none of the parameters, so a program's own one for the enum is more specialised.
+/// This specialisation leaves all parameters generic, so that a program's own formatter for the enum takes precedence.
 template <muster::formatted_by_name Enum, typename Char, typename Enable>
 struct fmt::formatter<Enum, Char, Enable> : fmt::formatter<fmt::string_view> {
   template <typename Context>

@@ -18,12 +18,12 @@ enum class errc {
   locked,             ///< another session or process holds an exclusive lock; the message names the holder
   permission_denied,  ///< the caller may not do this
   not_master,         ///< this registry replica is a slave or otherwise refuses changes; nothing was changed
-  unavailable,        ///< a peer that is needed cannot be reached; nothing was changed, except perhaps by an ask
-  timed_out,          ///< the timeout expired before the operation had any effect, except perhaps for an ask
+  unavailable,        ///< a required peer is unreachable; nothing was changed, but an ask may have been handled
+  timed_out,          ///< the timeout expired; nothing was changed, but an ask may have been handled
   outcome_unknown,    ///< the operation may or may not have taken effect
   limit_exceeded,     ///< a limit of this process was reached; the message names it
   storage_full,       ///< the disk or the database's memory map is full; nothing was changed
-  io_error,           ///< I/O failed; a failed database write leaves an unknown state, so the process has to end
+  io_error,           ///< I/O failed; a failed database write leaves an unknown state, so the process must exit
   corrupt,            ///< stored or received bytes are damaged
   incompatible,       ///< the data or the peer uses a version, format or message type that does not match
   unsupported,        ///< this version of Muster recognises the feature but does not offer it
@@ -45,7 +45,7 @@ struct error {
   /// Prints the message.
   friend std::ostream& operator<<(std::ostream& out, printing::streamed<error> failure);
 
-  /// For `auto [code, message] = failure`.
+  /// Supports structured bindings: `auto [code, message] = failure`.
   template <std::size_t Index>
   [[nodiscard]] auto& get() & noexcept {
     return std::get<Index>(std::tie(code, message));

@@ -12,8 +12,8 @@ namespace muster {
 /// Every Ice encapsulation begins with its size, major version and minor version.
 inline constexpr std::size_t encapsulation_header_bytes = 6;
 
-/// A size below 255 can be written in one byte or in five. Ice accepts either form in a request. Stored proxies
-/// have only the shortest, so that equal proxies have equal bytes.
+/// Which encodings of a size the reader accepts. A size below 255 can be written in one byte or in five, and Ice
+/// accepts either form in a request. Stored proxies use only the shortest form, so that equal proxies have equal bytes.
 enum class size_form : std::uint8_t { any, shortest };
 
 /// Reads the basic types of the Ice encoding, which are the same in versions 1.0 and 1.1. After one read has

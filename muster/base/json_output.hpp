@@ -8,7 +8,8 @@
 
 namespace muster {
 
-/// Use it in place of `boost::json::serialize`: the result has no control character. The caller links Boost.JSON.
+/// Serializes JSON and escapes all control characters. Use it instead of `boost::json::serialize`. The caller must link
+/// Boost.JSON.
 template <typename Value>
 [[nodiscard]] std::string serialize_json(const Value& value) {
   return escape_controls_in_json(boost::json::serialize(value));  // tidy: allow, because all others come here

@@ -2,7 +2,7 @@
 
 namespace muster {
 
-/// Makes one visitor for `std::visit` of several functions.
+/// Combines several functions into one visitor for `std::visit`.
 template <typename... Functions>
 struct overloaded : Functions... {
   using Functions::operator()...;

@@ -14,8 +14,9 @@
 #include <vector>
 #include "muster/base/tagged_codec.hpp"
 
-/// Aggregates as bytes: their members in order, with numbers as varints. `Format` derives from these classes, and adds
-/// overloads for its own types. A reader needs one for each enum, because only the format knows the last enumerator.
+/// `record_writer` and `record_reader` encode an aggregate as its members in order, with numbers as varints. `Format`
+/// is the derived class, which adds overloads for its own types. A derived reader needs an overload for each enum,
+/// because the base class does not know the last enumerator.
 namespace muster {
 
 template <typename T>

@@ -7,8 +7,8 @@
 
 namespace muster {
 
-/// Thrown by functions that have no result for an error, such as `spawn` and the constructor of `actor_system`.
-/// `try_spawn` and its like return the same error as a result.
+/// Thrown by functions that do not return a `result`, such as `spawn` and the constructor of `actor_system`. Variants
+/// such as `try_spawn` return the same error in a `result` instead.
 class refused : public std::runtime_error {
  public:
   explicit refused(error cause) : std::runtime_error{cause.message}, cause_{std::move(cause)} {}

@@ -10,9 +10,10 @@
 
 namespace muster {
 
-/// One place at which a service answers. The order of the members is part of stored rows and of messages.
+/// One address and port at which a service is available. Do not reorder the members: stored rows and messages encode
+/// them in this order.
 struct service_instance {
-  std::string name{};  ///< of the service; upper and lower case mean the same
+  std::string name{};  ///< the service's name; case-insensitive
   std::uint16_t port{0};
   std::string address{};  ///< an IP address or a host name
   std::string id{};
@@ -27,7 +28,8 @@ inline constexpr std::size_t service_name_bytes_max = 255;
 /// An upper bound for the instance's size in a message.
 [[nodiscard]] std::size_t encoded_bytes_of(const service_instance& instance) noexcept;
 
-/// Fails with `invalid_argument` unless `text` is one line of UTF-8 within the limit. `subject` begins the message.
+/// Fails with `invalid_argument` unless `text` is one line of UTF-8 with at most `bytes_max` bytes. The error message
+/// begins with `subject`.
 [[nodiscard]] result<void> check_line(std::string_view subject, std::string_view text, std::size_t bytes_max);
 
 /// Checks the limits of docs/reference/grid-guarantees.md. The id and the address may be empty.

@@ -6,7 +6,7 @@
 
 namespace muster {
 
-/// The text as one word of a command that a person may paste into a shell.
+/// Quotes the text if necessary, so that a shell reads it as one word. For commands that a person may copy and paste.
 [[nodiscard]] inline std::string shell_word(std::string_view text) {
   const auto is_plain = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||

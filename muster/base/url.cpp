@@ -10,7 +10,7 @@
 namespace muster {
 namespace {
 
-/// Removes the text up to and including the separator, and returns what stood before that.
+/// Returns the text before the first separator, and removes that text and the separator from `text`.
 std::string_view take_until(std::string_view& text, char separator) {
   const auto head = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(text.size(), head.size() + 1));
@@ -23,7 +23,7 @@ std::string escape_unprintable(std::string_view text) {
   return out;
 }
 
-/// Empty for a relative reference, whose first segment has no colon (RFC 3986, section 4.2).
+/// Returns an empty view for a relative reference, whose first segment has no colon (RFC 3986, section 4.2).
 std::string_view scheme_of(std::string_view reference) {
   const auto end = reference.find_first_of(":/?");
   return end != std::string_view::npos && reference[end] == ':' ? reference.substr(0, end) : "";
@@ -102,7 +102,7 @@ std::vector<std::string> parsed_target::values_of(std::string_view key) const {
 
 std::optional<parsed_target> decode_target(std::string_view target) {
   if (!target.starts_with('/') || !percent_decode(target)) return std::nullopt;
-  // All escapes are valid, and a separator is no hexadecimal digit. So each piece can be decoded, too.
+  // Decoding the pieces cannot fail: all escapes are valid, and a separator never occurs inside an escape.
   parsed_target parsed;
   for (auto path = take_until(target, '?').substr(1); !path.empty();) {
     parsed.segments.push_back(percent_decode(take_until(path, '/')).value_or(""));

@@ -7,16 +7,17 @@
 #include <string_view>
 #include <vector>
 
-// Splits URLs of HTTP. Each caller decides which hosts, ports and paths it allows. Replicas split stored URLs again,
-// so a change here must not change what a URL means (docs/internals/adr/0027-urls-have-a-parser-of-our-own.md).
+// Functions that split HTTP URLs. Each caller decides which hosts, ports and paths it allows. Replicas also use them on
+// URLs that are already stored, so a change here must not change what a URL means
+// (docs/internals/adr/0027-urls-have-a-parser-of-our-own.md).
 namespace muster {
 
-/// Views into the URL, with their escapes. Each may be empty.
+/// The parts of a URL, as views that are still percent-encoded. Each may be empty.
 struct url_parts {
   bool has_tls{};
   std::string_view authority;
   std::string_view target;    ///< the path and the query
-  std::string_view fragment;  ///< with its `#`
+  std::string_view fragment;  ///< includes the leading `#`
 };
 
 /// Returns nullopt unless the text begins with `http://` or `https://`, in lower case.
@@ -26,14 +27,14 @@ struct url_parts {
 struct authority_parts {
   std::string_view host;  ///< without the brackets of an IPv6 address
   bool has_brackets{};
-  std::optional<std::string_view> port;  ///< what follows the colon; it need not be a number
+  std::optional<std::string_view> port;  ///< the text after the colon; it need not be a number
 };
 
 /// Splits `HOST`, `HOST:PORT`, `[HOST]` or `[HOST]:PORT`. A user and a password stay a part of the host.
 [[nodiscard]] authority_parts split_authority(std::string_view text) noexcept;
 
-/// The URL to which the `location` of a redirect from `base` leads (RFC 3986, section 5.2), without a fragment. Escapes
-/// spaces and bytes beyond ASCII, as browsers do. A location with a scheme other than HTTP's is returned as it is.
+/// Resolves a redirect's `location` against `base` (RFC 3986, section 5.2), and drops the fragment. Percent-encodes
+/// spaces and non-ASCII bytes, as browsers do. Returns the location unchanged if its scheme is not http or https.
 [[nodiscard]] std::string resolve_location(const url_parts& base, std::string_view location);
 
 struct parsed_target {
@@ -48,7 +49,7 @@ struct parsed_target {
 /// malformed.
 [[nodiscard]] std::optional<parsed_target> decode_target(std::string_view target);
 
-/// Escapes any bytes for a segment or a parameter.
+/// Percent-encodes arbitrary bytes for use as a path segment or a query parameter.
 [[nodiscard]] std::string percent_encode(std::string_view text);
 /// Returns nullopt unless two hexadecimal digits follow each `%`.
 [[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);

@@ -6,7 +6,6 @@
 
 namespace muster {
 
-// Measures only the first character of `text`, in bytes.
 std::size_t utf8_length(std::string_view text) noexcept {
   const auto byte_at = [&](std::size_t index) -> std::uint8_t {
     return index < text.size() ? static_cast<std::uint8_t>(text[index]) : std::uint8_t{0};
