@@ -1,4 +1,4 @@
 #pragma once
 
-// Programs of earlier releases may include this path.
+// This header is empty. It exists because programs written for earlier releases may include it.
 #include "muster/actor/cell.hpp"

@@ -91,7 +91,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// The deadline of the current request, which stays valid after a `co_await`. It is `instant_never` unless the
   /// request declares a `reply` type and was sent with `ask`.
   [[nodiscard]] instant deadline() const noexcept;
-  /// The time until `deadline`, as the timeout of a further `ask`. Without a deadline it is `default_ask_timeout`.
+  /// The time until `deadline`, for use as the timeout of a nested `ask`. Without a deadline, it is
+  /// `default_ask_timeout`.
   [[nodiscard]] duration time_left() const;
   /// True if this turn runs on the sender's thread, inside `tell` (see `spawn_options::is_brief`).
   [[nodiscard]] bool is_running_inline() const noexcept;
@@ -143,8 +144,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
 
   // The next five functions start work that a coroutine can await. They are defined in coroutine.hpp.
 
-  /// Sends a request that names its reply, or sets `request.reply_to` and sends it. The outcomes are those of the `ask`
-  /// with a callback, or the error that the handler has returned.
+  /// Sends a request that declares a `reply` type or has a `reply_to` member, which this function sets. The outcomes
+  /// are those of the `ask` with a callback, or the error that the handler has returned.
   template <typename Target, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const actor_ref<Target>& target, Request request,
                                                     any_duration timeout = default_ask_timeout);

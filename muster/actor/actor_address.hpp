@@ -49,17 +49,17 @@ namespace actor_kernel {
 
 /// True for A-Z a-z 0-9 _ - . : @.
 [[nodiscard]] bool is_name_letter(char c) noexcept;
-/// Checks the name of an actor, actor system or node: 1 to `length_max` such letters. Fails with `invalid_argument`
-/// and a message that begins with `subject`.
+/// Checks the name of an actor, actor system or node: 1 to `length_max` characters that `is_name_letter` accepts. Fails
+/// with `invalid_argument` and a message that begins with `subject`.
 [[nodiscard]] result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max = 255);
 
-/// Joins the three parts to a path. It is several times faster than `fmt::format`, and each spawn and ask needs it.
+/// Concatenates the three arguments. Each spawn and ask needs such a path, and `fmt::format` is several times slower.
 [[nodiscard]] std::string numbered_path(std::string_view parent, std::string_view prefix, std::uint64_t number);
 
-/// Hashes a path with a generated name, such as "/user/$17", to its number. Actors that are spawned in a row then lie
-/// next to each other in a table, which spares a large table most of its cache misses.
+/// Hashes a path. For a generated name, such as "/user/$17", the hash is the number. Actors that are spawned in
+/// sequence then get adjacent buckets, which avoids most cache misses in a large table.
 struct path_hash {
-  // Without `noexcept`, the tables of libstdc++ store each hash, and need not read the paths again when they grow.
+  // Deliberately not `noexcept`: libstdc++'s tables then cache each hash, and do not reread the paths when they grow.
   [[nodiscard]] std::size_t operator()(std::string_view path) const;
 };
 
@@ -69,7 +69,8 @@ struct path_hash {
 template <>
 struct std::hash<muster::actor_address> {
   std::size_t operator()(const muster::actor_address& address) const noexcept {
-    // All addresses by path on a node have the same pair of incarnations. Two actors rarely do.
+    // The two incarnations usually identify an actor. But they are equal for all wildcard addresses of a node, so hash
+    // the path in that case.
     if (address.incarnation == muster::any_incarnation) {
       return std::hash<std::string>{}(address.path) ^ address.node.incarnation.value();
     }

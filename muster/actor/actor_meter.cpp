@@ -5,7 +5,7 @@
 namespace muster::actor_kernel {
 
 void actor_meter::record_entry(envelope& item, const cell& owner) const {
-  // The clock of a test's executor may have ended with the system.
+  // After shutdown, a test's executor and its clock may no longer exist.
   if (owner.kernel().has_stopped()) return;
   if (item.queued_at == instant_never) {
     item.queued_at = item.request ? item.request->time.start : owner.shared_kernel()->instruments().clock();

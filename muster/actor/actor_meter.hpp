@@ -39,8 +39,8 @@ class actor_meter {
   std::atomic<work_figures*> shared_;
 };
 
-/// The totals of one measured actor. Any thread may read them. While the mailbox is open, only the actor's turns write
-/// them, so they need no atomic additions. Afterwards `left_count` may be too low.
+/// The counters of one measured actor. Any thread may read them. While the mailbox is open, only the actor's turns
+/// write them, so they need no atomic additions. After the mailbox closes, `left_count` may miss updates.
 class actor_totals {
  public:
   void handle_left() noexcept { left_count_.store(left_count() + 1, std::memory_order_relaxed); }

@@ -29,8 +29,8 @@ struct one_type_for<Message> : std::type_identity<Message> {};
 ///       int balance{0};
 ///     };
 ///
-/// What `receive` returns is the answer to a request: the reply, a `result` of it, or an `awaitable` of it. The other
-/// functions are those of `actor`.
+/// To answer a request, `receive` returns the reply, a `result` of it, or an `awaitable` of it. The other functions are
+/// those of `actor`.
 template <typename... Messages>
 class actor_of : public actor_kernel::has_handlers {
  public:
@@ -62,7 +62,7 @@ struct receive_of {
   }
 };
 
-/// Runs an object of a class that derives from `actor_of`.
+/// Adapts a class that derives from `actor_of` to the `actor` interface.
 template <typename A>
 class object_actor final : public actor<typename A::message_type> {
   using message = typename A::message_type;
@@ -98,7 +98,7 @@ class object_actor final : public actor<typename A::message_type> {
   A object_;
 };
 
-/// An actor that is one handler.
+/// An actor that passes every message to one handler function.
 template <typename M, typename Handler>
 class handler_actor final : public actor<M> {
  public:
@@ -111,7 +111,7 @@ class handler_actor final : public actor<M> {
   Handler handler_;
 };
 
-/// Makes an instance of either kind of actor class.
+/// Creates an instance of a class that derives from either `actor` or `actor_of`.
 template <actor_class A, typename... Args>
 [[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make_actor(Args&&... args) {
   if constexpr (std::derived_from<A, has_handlers>) {

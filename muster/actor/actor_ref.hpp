@@ -40,8 +40,8 @@ class any_ref {
   /// True for a stopped local actor and for a null ref. Always false for a remote actor: watch it to find out when it
   /// stops.
   [[nodiscard]] bool is_stopped() const noexcept { return !target_ || target_->is_stopped(); }
-  /// False while the actor's mailbox, or the send queue to its node, may refuse a message. For an actor of another
-  /// node, also false while it is behind with this node's messages. See room.hpp.
+  /// False while the actor's mailbox, or the send queue to its node, may reject a message. Also false while a remote
+  /// actor has a backlog of messages from this node. See room.hpp.
   [[nodiscard]] bool has_room() const { return !target_ || target_->has_room(); }
 
   friend bool operator==(const any_ref& a, const any_ref& b) {
@@ -148,7 +148,7 @@ class actor_ref : public any_ref {
   void tell(const N& message) const {
     if (target_) tell(M(message));
   }
-  /// The message carries this trace, whatever the `current_trace()` is.
+  /// Sends the message with `trace` instead of `current_trace()`.
   void tell(const std::optional<trace_context>& trace, M message) const {
     const trace_scope traced{trace};
     tell(std::move(message));

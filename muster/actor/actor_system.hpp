@@ -50,7 +50,7 @@ struct actor_system_options {
   /// The most dead letters that are logged in each `dead_letter_window`.
   std::size_t dead_letter_lines_max{10};
   duration dead_letter_window{std::chrono::seconds{10}};
-  /// Mark the start and the end of each handler whose message has a trace.
+  /// Callbacks for the start and the end of each handler whose message has a trace.
   trace_hooks hooks{};
 };
 
@@ -101,7 +101,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     actor_kernel::ask<Reply>(kernel_, target, std::forward<MakeRequest>(make_request), timeout, std::move(answer));
     return future;
   }
-  /// Sends a request that names its reply, or sets `request.reply_to` and sends it.
+  /// Sends a request that declares a `reply` type or has a `reply_to` member, which this function sets.
   template <typename Target, actor_kernel::askable Request>
   [[nodiscard]] std::future<result<actor_kernel::answer_type<Request>>> ask(
       const actor_ref<Target>& target, Request request, any_duration timeout = default_ask_timeout) {
@@ -111,8 +111,8 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     return future;
   }
 
-  /// Like the last `ask`, for a program with its own event loop. Calls `on_reply(result<Reply>)` exactly once, on a
-  /// thread of the pool. During shutdown, the callback may run on any thread, even inside this call.
+  /// Like the overload above, but for a program with its own event loop. Calls `on_reply(result<Reply>)` exactly once,
+  /// on a thread of the pool. During shutdown, the callback may run on any thread, even inside this call.
   template <typename Target, actor_kernel::askable Request, typename OnReply>
   void ask(const actor_ref<Target>& target, Request request, any_duration timeout, OnReply on_reply) {
     actor_kernel::ask_request(kernel_, target, std::move(request), timeout,

@@ -13,11 +13,12 @@
 
 namespace muster::actor_kernel {
 
-/// Decides which of an actor's requests reach their handlers. It judges each twice: at the mailbox by the `backlog`,
-/// and just before the handler by the `handler_history`. Requests without a deadline always pass.
+/// Load shedding for one actor: decides which requests reach their handlers. Each request is checked twice: by the
+/// `backlog` when it enters the mailbox, and by the `handler_history` just before its handler starts. Requests without
+/// a deadline always pass.
 class admission {
  public:
-  /// All actors of one kind share `history`. It is null for an actor that shares none.
+  /// `history` is shared by all entities of one kind. If it is null, the actor creates its own when needed.
   admission(shedding sheds, std::shared_ptr<handler_history> history) noexcept
       : history_{std::move(history)}, sheds_{sheds} {}
 
@@ -32,22 +33,22 @@ class admission {
   void handle_left(const request_record& request) noexcept {
     if (request.expires()) backlog_.handle_left();
   }
-  /// The requests with a deadline that are in the mailbox.
+  /// The number of queued requests that have a deadline.
   [[nodiscard]] std::uint32_t queued_count() const noexcept { return backlog_.count(); }
 
   // --- from the actor's turns ---
 
-  /// Returns why the handler must not begin, if there is a reason.
+  /// Returns the reason to reject the request, or nullopt if its handler may start.
   [[nodiscard]] std::optional<dead_letter_reason> judge(request_record& request, const message_type& type,
                                                         const actor_executor& executor);
-  /// The request has waited in the mailbox until it was too late.
+  /// Called when a request has waited in the mailbox too long to be answered in time.
   void handle_missed(const request_record& request) noexcept;
 
   /// The constructor or `on_start` has called `run_blocking`.
   void handle_blocking_start();
   void handle_blocking_call(const work_context& work);
   [[nodiscard]] ask_origin origin_of_asks(const work_context& work);
-  /// Returns the `call_reply::queued_time` of the work's request.
+  /// Records that the handler has answered. Returns the `call_reply::queued_time` for the answer.
   duration handle_answered(const work_context& work, const actor_executor& clock);
 
  private:

@@ -91,8 +91,8 @@ tell_outcome pending_ask::offer_undecoded(std::unique_ptr<undecoded_message>& me
 }
 
 void pending_ask::handle_unanswered(std::string_view asked_path) {
-  // The actor for a key may have passed `reply_to` on to several others. If one of them drops it, another may still
-  // answer.
+  // A singleton or an entity may have forwarded `reply_to` to several actors. If one of them drops it, another may
+  // still answer.
   if (!target_ || !target_->stands_for_key() || asked_path == target_->path()) release_holder();
 }
 
@@ -133,7 +133,7 @@ void pending_ask::release_holder() {
 }
 
 void pending_ask::handle_undelivered(const actor_address& to, const error& cause, request_fate fate) {
-  // The `reply_to` may also have been passed on to others, whose failure does not end the ask.
+  // `reply_to` may have been forwarded to other actors. Only a failed delivery to the target ends the ask.
   if (target_ && target_->path() == to.path && (target_->stands_for_key() || target_->node() == to.node)) {
     fail_with(cause, was_sent_again_ ? request_fate::unknown : fate);
   }

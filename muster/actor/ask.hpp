@@ -29,9 +29,9 @@ class pending_ask : public endpoint, public short_lived {
  public:
   struct terms {
     duration timeout;
-    bool expires;  ///< the request is not handled after the timeout
+    bool expires;  ///< if true, the receiver drops the request after the timeout
     std::uint8_t depth;
-    cell* asker;  ///< null unless an actor asks; it must live as long as the ask
+    cell* asker;  ///< the asking actor, or null; must live as long as the ask
   };
 
   ~pending_ask() override { delete late_path_.load(); }
@@ -43,8 +43,9 @@ class pending_ask : public endpoint, public short_lived {
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_timer(std::uint64_t number) final;
-  /// The answer has arrived, so an actor's ask no longer fails, however long the actor takes to decode it. An ask from
-  /// outside an actor still times out, because every thread that could decode the answer may be blocked.
+  /// Queues a remote answer for decoding. From then on, an actor's ask cannot time out, however long the actor takes to
+  /// decode the answer. An ask from outside an actor can still time out, because every thread that could decode the
+  /// answer may be blocked.
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
   /// Starts the timer. The ask may already have ended when this returns.
@@ -73,9 +74,10 @@ class pending_ask : public endpoint, public short_lived {
   void release_holder();
   /// Called when another node has dropped its `reply_to` without answering.
   void handle_unanswered(std::string_view asked_path) final;
-  /// Called when a message to this address, which holds its `reply_to`, was reported as lost.
+  /// Called when a message that contains this ask's `reply_to` could not be delivered to `to`.
   void handle_undelivered(const actor_address& to, const error& cause, request_fate fate);
-  /// Only a `reply_to` that has come back from another node points to this object.
+  /// A ref points directly to this object only if `reply_to` has come back from another node. So this call means that
+  /// `reply_to` is being sent a second time.
   void handle_ref_sent() final { was_sent_again_ = true; }
   bool try_fail_ask(const error& cause) final {
     fail_with(cause);
@@ -89,7 +91,7 @@ class pending_ask : public endpoint, public short_lived {
   struct forget_ask {
     void operator()(pending_ask* ask) const noexcept;
   };
-  /// While it lives, the ask counts as open, so a system that stops waits until the asker has the result.
+  /// Keeps the ask in the table of open asks, so that a shutdown waits until the asker has the result.
   using completion = std::unique_ptr<pending_ask, forget_ask>;
   /// Marks the ask as ended. The result is null for all but the first caller. The caller must hold a reference.
   [[nodiscard]] completion end();
@@ -116,10 +118,11 @@ class pending_ask : public endpoint, public short_lived {
   std::atomic<const message_type*> request_type_{nullptr};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_answer_queued_{false};
-  std::atomic<std::int64_t> holders_{1};  ///< the first is the `reply_endpoint`
+  std::atomic<std::int64_t> holders_{1};  ///< starts at 1, for the `reply_endpoint`
   std::atomic<bool> target_stopped_;
   std::atomic<bool> is_watching_{false};
-  std::atomic<bool> was_sent_again_{false};  ///< so an undelivered message with `reply_to` may not be the request
+  /// If true, an undelivered message that contains `reply_to` is not necessarily the original request.
+  std::atomic<bool> was_sent_again_{false};
   std::atomic<bool> is_watched_{false};
   mutable std::atomic<const std::string*> late_path_{nullptr};  ///< owned
   watcher_set watchers_;
@@ -241,7 +244,7 @@ void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& 
                               : tell_outcome::stopped);
 }
 
-/// Like `ask`, for a request of either kind (request.hpp).
+/// Like `ask`, but takes the request itself, which declares a `reply` type or has a `reply_to` (see request.hpp).
 template <typename Target, askable Request, typename Complete>
 void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Target>& target, Request request,
                  // NOLINTNEXTLINE(performance-unnecessary-value-param): `origin` is moved for one kind of request

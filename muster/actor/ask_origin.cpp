@@ -17,7 +17,7 @@ void ask_origin::handle_call_sent() const noexcept {
 void ask_origin::handle_call_ended(duration queued_time) const noexcept {
   if (!request) return;
   history->open_calls.fetch_sub(1, std::memory_order_relaxed);
-  constexpr duration queued_time_max = std::chrono::hours{1};  // another node may send any number
+  constexpr duration queued_time_max = std::chrono::hours{1};  // caps the untrusted value from another node
   const duration counted = std::clamp(queued_time, duration{0}, queued_time_max);
   request->nested_wait.fetch_add(counted.count(), std::memory_order_relaxed);
 }

@@ -12,16 +12,16 @@ class handler_history;
 
 /// Identifies the request on whose behalf a handler makes an ask. Any thread may use it.
 struct ask_origin {
-  /// The work of the actor that runs on this thread, if any.
+  /// Returns the origin for an ask that this thread makes now. It is empty outside an actor's turn.
   [[nodiscard]] static ask_origin here();
 
-  // These three let the handler's history learn how long its calls wait in the mailboxes of other actors.
+  // These functions tell `history` how long the handler's asks wait in the mailboxes of other actors.
   void handle_call_sent() const noexcept;
   void handle_call_ended(duration queued_time) const noexcept;
   void handle_call_failed(const error& cause) const noexcept;
 
   std::uint8_t depth{0};
-  request_ptr request{};  ///< null unless a handler asks for a request that may be refused
+  request_ptr request{};  ///< the request being handled; null unless it is subject to load shedding
   std::shared_ptr<handler_history> history{};
 };
 

@@ -9,7 +9,7 @@ duration wait_limit::of(const request_record& request, instant now) const noexce
   const duration left = request.time.deadline - now;
   // The strict limit does not apply if the timeout is more than twice the longest one that was missed.
   const bool is_strict = request.time.timeout() / 2 <= missed_timeout_.load(std::memory_order_relaxed);
-  // New work is refused before the requests that accepted work waits for.
+  // Nested requests get a higher limit than new ones, because work that was already accepted waits for them.
   if (request.is_nested()) return is_strict ? left - left / 4 : left;
   return is_strict ? left / overloaded_divisor_ : left - left / 16;
 }

@@ -5,14 +5,14 @@
 
 #include "muster/actor/request_record.hpp"
 
-/// The rule by which requests are refused under load; see docs/internals/adr/0035.
+/// The rules for load shedding; see docs/internals/adr/0035.
 namespace muster::actor_kernel {
 
-/// Says how long a request may be expected to wait in one queue. Thread-safe.
+/// Computes the longest acceptable wait for a request in one queue. Thread-safe.
 ///
-/// Normally that is nearly all of its remaining time. But a queue that is *overloaded* would then answer each request
-/// just too late, so it allows less. A queue is overloaded from the moment at which it has been too slow for a request
-/// until it is empty. Refusals do not prolong that, so the state ends with the load.
+/// Normally the limit is nearly all of the request's remaining time. An *overloaded* queue would then answer each
+/// request just too late, so its limit is lower. A queue becomes overloaded when it makes a request miss its deadline,
+/// and stays so until it is empty. Rejections do not prolong this state, so it ends when the load drops.
 class wait_limit {
  public:
   /// While the queue is overloaded, new work may wait for its remaining time divided by `overloaded_divisor`.
@@ -27,13 +27,13 @@ class wait_limit {
   void handle_empty() noexcept { missed_timeout_.store(duration{0}, std::memory_order_relaxed); }
 
  private:
-  std::atomic<duration> missed_timeout_{duration{0}};  // the longest that the queue has been too slow for
+  std::atomic<duration> missed_timeout_{duration{0}};  // the longest timeout missed in this overload, or 0
   const std::uint8_t overloaded_divisor_;
 };
 
-/// The requests with a deadline that wait in one mailbox. During an overload, the backlog rejects requests that would
-/// wait too long. The estimated wait is the number of requests ahead times the mean interval between handler starts in
-/// this overload.
+/// Counts the requests with a deadline in one mailbox. During an overload, the backlog rejects requests that would wait
+/// too long. The estimated wait is the number of requests ahead times the mean interval between handler starts in this
+/// overload.
 class backlog {
  public:
   // Any thread may call these five.
@@ -45,8 +45,9 @@ class backlog {
     if (count_.fetch_sub(1, std::memory_order_relaxed) == 1 && is_overloaded()) limit_.handle_empty();
   }
 
-  // The actor's turns call these for a request that has left.
-  /// True if the request has waited too long, and so would those behind it. Refusing the oldest ends a backlog soonest.
+  // The actor's turns call the following functions, for a request that has left the mailbox.
+  /// True if the request has waited too long and the queue behind it is still too long. Rejecting the oldest requests
+  /// clears a backlog fastest.
   [[nodiscard]] bool is_stale(const request_record& request, instant now) const noexcept;
   void handle_missed(const request_record& request) noexcept;
   void handle_begun(instant now) noexcept;

@@ -21,7 +21,7 @@ class blocking_pace {
   [[nodiscard]] duration delay(std::size_t waiting, std::size_t threads, instant now) const noexcept {
     if (waiting == 0) return duration{0};
     const duration wait = mean_length_ * static_cast<duration::rep>(waiting) / static_cast<duration::rep>(threads);
-    // While all threads hang, no turn ends that could correct the mean.
+    // If all threads hang, the mean is never updated. So the time since the last start is a lower bound for the wait.
     return std::max(wait, now - last_start_) + mean_length_;
   }
 

@@ -15,11 +15,12 @@ struct busy_actor {
   /// If the actor is not measured (see `actor_meter`), this counts only requests that declare a `reply` type.
   std::uint64_t queued_count{0};
   std::uint64_t handled_count{0};  ///< 0 unless the actor is measured
-  duration handler_time{0};        ///< likewise
+  duration handler_time{0};        ///< 0 unless the actor is measured
 };
 
-/// The actors below /user that have or have had work. Those whose code has held a thread for long come first, then
-/// those with the most queued messages, and then those with the most time in handlers. It waits for no actor.
+/// Returns the busiest actors below /user, without waiting for any actor. They are sorted by how long their current
+/// handler has run, then by their queued messages, and then by their total time in handlers. Actors without any
+/// recorded work are omitted.
 [[nodiscard]] std::vector<busy_actor> busiest_actors(kernel_state& kernel, std::size_t count_max);
 
 }  // namespace muster::actor_kernel

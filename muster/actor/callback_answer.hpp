@@ -12,7 +12,7 @@ namespace muster::actor_kernel {
 class kernel_state;
 
 /// Runs a user's function in an actor of its own, so that it delays nothing else. If the system starts no more actors,
-/// the function runs on this thread. Its exception is logged.
+/// the function runs on this thread. If it throws, the exception is logged.
 void run_callback(const std::shared_ptr<kernel_state>& kernel, task function);
 
 /// Completes an ask from outside any actor with a callback.
@@ -20,7 +20,7 @@ template <typename OnReply>
 struct callback_answer {
   std::shared_ptr<kernel_state> kernel;
   OnReply on_reply;
-  trace_ptr trace{trace_here()};  ///< the asker's
+  trace_ptr trace{trace_here()};  ///< the asker's trace, restored for the callback
 
   template <typename Reply>
   void operator()(result<Reply> answer) {

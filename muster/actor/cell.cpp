@@ -92,7 +92,7 @@ void cell::write(const event& entry) const { kernel_->write(entry); }
 
 bool cell::is_decoding_here() const noexcept {
   const void* const thread = decoding_thread_.load(std::memory_order_relaxed);
-  return thread != nullptr && thread == static_cast<const void*>(&running_actor);  // each thread has its own
+  return thread != nullptr && thread == static_cast<const void*>(&running_actor);  // the address identifies a thread
 }
 
 actor_incarnation cell::running_here() noexcept {

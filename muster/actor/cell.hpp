@@ -37,8 +37,9 @@ template <typename Envelope, typename... Args>
   return make_as<envelope, Envelope>(std::forward<Args>(args)...);
 }
 
-/// One actor's mailbox and turn. Its parts in kernel/ do the rest: `life_driver` starts, restarts and stops the actor,
-/// `instance` owns the user's object, and `intake` admits messages. `typed_cell` adds what depends on the message type.
+/// The kernel's object for one actor: it owns the mailbox and runs the turns. Its parts in kernel/ do the rest:
+/// `life_driver` starts, restarts and stops the actor, `instance` owns the user's object, and `intake` admits messages.
+/// `typed_cell` adds what depends on the message type.
 ///
 /// A *turn* is one call of `run`, which handles a batch of messages. `mailbox` ensures that one turn runs at a time.
 /// The actor system keeps the cell alive until the actor has stopped, so the executor needs no reference of its own.
@@ -60,7 +61,7 @@ class cell : public endpoint, public runnable {
     std::string_view actor_type;                 ///< for the log
     std::shared_ptr<const lease> run_lease{};    ///< the actor stops when this expires; may be null
     std::unique_ptr<tenure> rules{};             ///< may be null
-    std::shared_ptr<handler_history> history{};  ///< of all actors of its kind; null if it has none to share
+    std::shared_ptr<handler_history> history{};  ///< shared by all entities of one kind; otherwise null
     work_figures* figures{nullptr};              ///< see `actor_meter`
   };
 
@@ -95,9 +96,9 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] actor_kernel::intake& intake() noexcept { return intake_; }
   [[nodiscard]] actor_meter& meter() noexcept { return intake_.meter(); }
   [[nodiscard]] actor_totals& totals() noexcept { return totals_; }
-  /// The waiting messages that the `meter` has counted. Any thread may call this.
+  /// The number of queued messages that `meter` has counted. Any thread may call this.
   [[nodiscard]] std::uint64_t measured_backlog() const noexcept;
-  /// False for a generated name, which is unique.
+  /// True if the spawner chose the name. A generated name needs no check for duplicates.
   [[nodiscard]] bool has_chosen_name() const noexcept { return has_chosen_name_; }
   [[nodiscard]] level tree_level() const noexcept { return tree_level_; }
   [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
@@ -126,7 +127,7 @@ class cell : public endpoint, public runnable {
  protected:
   explicit cell(init_args&& args);
 
-  /// Queues a message. Any thread may call this. A full mailbox leaves the arguments as they are.
+  /// Queues a message. Any thread may call this. If the mailbox is full, the arguments are not moved from.
   template <typename Envelope, typename... Args>
   [[nodiscard]] tell_outcome post(const message_type& type, send_mode mode, Args&&... args) {
     if (!intake_.take_place() && !is_decoding_here()) return intake_.refuse_full(type, mode.refusal);
@@ -152,7 +153,7 @@ class cell : public endpoint, public runnable {
 
   [[nodiscard]] tell_outcome push(std::unique_ptr<envelope> item, send_mode mode);
   [[nodiscard]] bool is_decoding_here() const noexcept;
-  /// Calls `on_drained`, which the actor has requested, and returns whether it did.
+  /// Makes the requested call of `on_drained` if that is possible now. Returns true if it was called.
   bool notify_drained() noexcept;
   /// True if the actor is neither starting nor stopping, and the next message (if any) may be handled inside `tell`.
   [[nodiscard]] bool may_run_on_sender() noexcept;

@@ -4,8 +4,8 @@ namespace muster::actor_kernel {
 
 class cell;
 
-/// Actors in the order in which they were added. The list holds a reference to each. The links lie in the cells, so
-/// adding and removing take constant time and allocate nothing, and a cell can be in only one list. Not thread-safe.
+/// An intrusive list of actors, oldest first, which holds a reference to each. The links are stored in the cells, so
+/// adding and removing take constant time and allocate nothing, but a cell can be in only one list. Not thread-safe.
 class cell_list {
  public:
   struct links {

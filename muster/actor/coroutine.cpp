@@ -11,7 +11,7 @@ namespace {
 
 constexpr message_type blocking_operation{"run_blocking", {}};
 
-/// Signals the owner when it is destroyed, so a coroutine does not wait forever for a call that was never made.
+/// One call of `run_blocking`. The destructor signals the owner, so the coroutine resumes even if the call never ran.
 class blocking_call {
  public:
   blocking_call(std::shared_ptr<work_state> state, task function)

@@ -30,7 +30,8 @@ struct awaited_answer {
     state->asked_at = approximate_now(owner);
   }
 
-  // The ask lives as long as any copy of its `reply_to`, so it gives up the state: it must not keep the answer alive.
+  // Releases `state`. The ask lives as long as any copy of its `reply_to`, and must not keep the answer alive that
+  // long.
   void operator()(result<Reply> answer) {
     state->outcome.emplace(std::move(answer));
     asker->signal(done_signal(std::move(state)));

@@ -64,7 +64,7 @@ std::vector<std::uint64_t> coroutine_set::drop_ended_instances() {
   for (const auto& [generation, retired] : retired_) {
     if (retired.coroutine_count == 0) ended.push_back(generation);
   }
-  // An instance's destructor is users' code, so it runs when the map is in order again.
+  // An instance's destructor is user code. `extract` ensures that the map is consistent when that code runs.
   for (const std::uint64_t generation : ended) (void)retired_.extract(generation);
   return ended;
 }
@@ -72,7 +72,7 @@ std::vector<std::uint64_t> coroutine_set::drop_ended_instances() {
 std::size_t coroutine_set::destroy_all() noexcept {
   const std::size_t count = entries_.size();
   for (const entry& each : entries_) each.context.finish_run(request_outcome::cancelled);
-  // The newest goes first, as on a stack.
+  // Destroy the newest first, as stack unwinding would.
   while (!entries_.empty()) entries_.back().frame.destroy();
   (void)drop_ended_instances();
   return count;

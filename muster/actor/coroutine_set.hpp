@@ -48,7 +48,7 @@ class coroutine_set {
   [[nodiscard]] bool interleaves() const noexcept { return size_max_ > 1; }
   /// The lowest depth of the asks that the coroutines make, or 0 if there is no coroutine.
   [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
-  /// True if each coroutine has stalled.
+  /// True if all coroutines have stalled, as `stop_schedule` defines it.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
   /// Destroys all coroutines, and returns their number.
   std::size_t destroy_all() noexcept;
@@ -57,7 +57,8 @@ class coroutine_set {
     for (entry& waiting : entries_) waiting.tokens.push_back(token);
   }
 
-  /// Returns the latest deadline of the instance's open requests, or `instant::min()`.
+  /// Keeps `instance` alive until its coroutines end. Returns the latest deadline of its open requests, or
+  /// `instant::min()` if there is none.
   instant retire(std::uint64_t generation, std::shared_ptr<void> instance);
   /// Destroys the coroutines of a retired instance, and returns their number.
   std::size_t destroy_retired(std::uint64_t generation) noexcept;
@@ -74,7 +75,7 @@ class coroutine_set {
   /// resumes the remaining coroutines.
   void resume_woken(const message_type*& operation, const std::function<bool()>& is_ending);
 
-  /// Holds back envelopes until no coroutine is left, even if more may interleave.
+  /// Holds back envelopes until no coroutine is left, even if `coroutines_max` would allow more.
   void finish_first() noexcept { must_finish_ = true; }
   /// True if new messages must wait. Coroutines of retired instances count only towards a doubled limit, so that they
   /// seldom delay new requests.
@@ -101,7 +102,7 @@ class coroutine_set {
   std::list<entry> entries_;  // oldest first
   std::vector<position> woken_;
   std::map<std::uint64_t, retired_instance> retired_;  // by generation
-  std::size_t retired_count_{0};                       // the coroutines of all of them
+  std::size_t retired_count_{0};                       // the number of coroutines of all retired instances
   bool has_ended_instance_{false};
   std::exception_ptr exception_;
   bool must_finish_{false};

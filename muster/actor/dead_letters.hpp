@@ -25,7 +25,7 @@ enum class dead_letter_reason : std::uint8_t {
   unsendable,
   /// The link to the actor's node was given up before that node had acknowledged the message.
   may_have_arrived,
-  expired,     ///< the request has waited until its caller had given up
+  expired,     ///< the request's deadline passed while it was queued
   overloaded,  ///< the request was refused because it would probably have expired
 };
 inline constexpr std::size_t dead_letter_reasons = 8;

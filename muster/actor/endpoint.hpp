@@ -49,7 +49,7 @@ struct send_mode {
   request_record* request{nullptr};  ///< set if the message is the request of an ask
 };
 
-/// What is known about a request whose ask has failed. One that was not delivered is safe to repeat.
+/// Whether the request of a failed ask may have reached a handler. If it was not delivered, it is safe to retry.
 enum class request_fate : std::uint8_t { unknown, not_delivered };
 /// Marks the error as safe to retry if and only if the request was not delivered.
 [[nodiscard]] error with_fate(error cause, request_fate fate) noexcept;
@@ -83,18 +83,19 @@ class endpoint {
   /// Returns the `acceptor` for `type`, or null if this endpoint does not accept that type.
   [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& type) const noexcept = 0;
 
-  /// Takes `message`, unless the outcome is a refusal: `unsendable` if this endpoint does not accept its type. `spare`
-  /// is an actor in whose turn the message may be decoded if the endpoint has no turns.
+  /// Queues an encoded message, and takes ownership unless it rejects the message. Returns `unsendable` if this
+  /// endpoint does not accept the type. An endpoint without turns of its own may decode the message in a turn of
+  /// `spare`.
   [[nodiscard]] virtual tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& /*message*/, cell& /*spare*/) {
     return tell_outcome::unsendable;
   }
   /// The `cell` in whose mailbox this endpoint's messages wait now, or null.
   [[nodiscard]] virtual endpoint_ptr mailbox_owner() { return nullptr; }
-  /// False while a message may be refused because a queue is full, or while an actor of another node is behind.
+  /// False while a full queue may reject a message, or while a remote actor has a backlog of this node's messages.
   [[nodiscard]] virtual bool has_room() const { return true; }
   /// True for a singleton or an entity: the endpoint stands for whichever actor runs for its key, and never stops.
   [[nodiscard]] virtual bool stands_for_key() const noexcept { return false; }
-  /// An ask of this endpoint has ended. `failure` is null if it was answered.
+  /// Records the outcome of an ask to this endpoint in the metrics. `failure` is null if the ask was answered.
   virtual void count_ask(const error* /*failure*/) const noexcept {}
 
   /// The key or name under which a local actor, or else its nearest ancestor, is measured. It may be empty.
@@ -125,7 +126,7 @@ class endpoint {
   /// Like `try_fail_ask`, for the `reply_to` of a `call` that no handler will see.
   virtual void refuse_call(const error&) {}
 
-  /// The first pointer to an endpoint that was just made. No other thread knows it, so it needs no atomic addition.
+  /// Creates the first pointer to a new endpoint. No other thread can see it yet, so this avoids an atomic increment.
   template <typename Endpoint>
   [[nodiscard]] static boost::intrusive_ptr<Endpoint> first_pointer(Endpoint* made) noexcept {
     made->references_.store(1, std::memory_order_relaxed);
@@ -178,7 +179,8 @@ template <typename M, typename Endpoint>
 
 [[nodiscard]] std::strong_ordering compare_actors(const endpoint& a, const endpoint& b);
 
-/// The limit or the rule that has kept this node from sending a message to `to`. It is empty for the other outcomes.
+/// Describes the limit or rule that prevented a send to `to`. Empty unless the outcome is `full`, `too_large` or
+/// `unsendable`.
 [[nodiscard]] std::string cause_of(tell_outcome outcome, const endpoint& to);
 /// The error for a message that did not fit into the queue of `to` on that actor's own node.
 [[nodiscard]] error full_mailbox_error(const endpoint& to);

@@ -73,8 +73,8 @@ class actor_executor {
   /// Schedules one turn, in a fair order. The caller keeps `work` alive until it has run, and does not schedule it
   /// again before this turn begins.
   virtual void execute(runnable& work) = 0;
-  /// Like `execute`, for the first turn of an actor. If many come in a row, the executor may let them gather for a
-  /// moment.
+  /// Like `execute`, for the first turn of an actor. During a burst of spawns, the executor may delay these turns
+  /// briefly to batch them.
   virtual void execute_first(runnable& work) { execute(work); }
   /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.can_run_inline()` must be
   /// true. The first runnable that `work` schedules may run inside this call too, if its `can_run_inline()` is true.
@@ -90,14 +90,15 @@ class actor_executor {
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;
-  /// A function like `now`, for the metrics of messages. It may be slightly less precise, if that makes it faster. If
-  /// other threads may send while the executor ends, it must not use the executor.
+  /// Returns a clock for the metrics of messages. It may be faster and slightly less precise than `now`. If other
+  /// threads can send messages while the executor is destroyed, the clock must not access the executor.
   [[nodiscard]] virtual std::function<instant()> clock_for_senders() const {
     return [this] { return now(); };
   }
   /// The metrics of the executor's threads. They are empty if it has no threads.
   [[nodiscard]] virtual actor_kernel::executor_figures thread_figures() const;
-  /// How long a blocking turn that is scheduled now will probably take to end, or 0 if no such turn waits for a thread.
+  /// Estimates the time until a blocking turn that is scheduled now would finish. Returns 0 if no blocking turn is
+  /// waiting for a thread.
   [[nodiscard]] virtual duration blocking_delay() const { return duration{0}; }
 
   /// Runs `work` once, at `wake_time` or soon after. A later call for the same runnable replaces a pending one, and

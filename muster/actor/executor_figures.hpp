@@ -12,13 +12,13 @@ namespace muster::actor_kernel {
 
 /// An actor whose code holds a thread now.
 struct running_handler {
-  endpoint_ptr actor;          ///< a `cell`
+  endpoint_ptr actor;          ///< always a `cell`
   std::string_view operation;  ///< the name of a message's type, or words such as "its start"; has static lifetime
-  duration running_for{0};     ///< at least
-  bool is_shared{true};        ///< see `actor_threads`; the other threads are there to block
+  duration running_for{0};     ///< a lower bound
+  bool is_shared{true};        ///< false on a blocking or dedicated thread; see `actor_threads`
 };
 
-/// What the threads of an executor do, for all actor systems that share it.
+/// The metrics of an executor's threads, summed over all actor systems that share it.
 struct executor_figures {
   struct lane {
     std::size_t threads_max{0};
@@ -29,7 +29,7 @@ struct executor_figures {
 
   lane shared{};
   lane blocking{};
-  /// The turns that have blocked a shared thread, so that the pool has added another. `shared` does not count them.
+  /// The number of turns that block a shared thread, for which the pool has added a thread. Not included in `shared`.
   std::size_t blocked_turns{0};
   std::uint64_t slow_turns{0};
   std::vector<running_handler> handlers{};

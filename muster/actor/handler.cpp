@@ -23,7 +23,7 @@ void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const 
 
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception) {
   if (!reply_to) return;
-  // The supervision logs the exception, so it needs no second line if `reply_to` cannot take it.
+  // Supervision logs the exception, so nothing is logged here if `reply_to` does not belong to an ask.
   const auto fail_ask = [&](std::string_view text) {
     refs::target(reply_to)->try_fail_ask(
         {errc::outcome_unknown, fmt::format("{} has failed: {}", handler_cell.address(), text)});

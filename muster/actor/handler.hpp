@@ -17,12 +17,13 @@ class actor_context;
 
 namespace actor_kernel {
 
-/// Ends the ask with the error. If `reply_to` is null or an actor, `handler_cell` logs it.
+/// Fails the ask with the error. If `reply_to` is null or does not belong to an ask, logs the error instead.
 void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const error& cause);
 /// Fails the ask with `outcome_unknown` and the text of the handler's exception.
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception);
 
-/// Fails the ask when it is destroyed, unless it was settled. A stop or a restart destroys it with its coroutine.
+/// A guard whose destructor fails the ask, unless `settle` was called. That happens when a stop or a restart destroys
+/// the handler's coroutine.
 class owed_answer {
  public:
   explicit owed_answer(any_ref reply_to) noexcept : reply_to_{std::move(reply_to)} {}
@@ -56,7 +57,7 @@ inline constexpr bool is_awaitable = false;
 template <typename T>
 inline constexpr bool is_awaitable<awaitable<T>> = true;
 
-/// Whether a handler that returns a `Returned` gives a `Reply`, now or later.
+/// True if a handler's return type `Returned` provides a `Reply`, directly or through an `awaitable`.
 template <typename Returned, typename Reply>
 inline constexpr bool gives_reply = std::is_convertible_v<Returned, result<Reply>>;
 template <typename Reply>
@@ -85,7 +86,7 @@ struct answer_sender {
     }
   }
 
-  /// An exception goes to the asker and to the actor's supervision.
+  /// Sends the outcome of `work` when it is done. An exception goes to both the asker and the actor's supervision.
   template <typename T>
   void send_when_done(const awaitable<T>& work) const {
     auto* const state = work.state().get();
@@ -128,7 +129,7 @@ void handle_and_answer(Handler& handler, actor_context<M>& self, A&& message, ac
 template <typename Handler, typename M, typename A>
 constexpr bool check_handler() {
   if constexpr (is_call<A>) {
-    return true;  // its request is an alternative too
+    return true;  // the wrapped request is another alternative, and is checked there
   } else if constexpr (is_variant<A>) {
     return []<typename... As>(std::type_identity<std::variant<As...>>) {
       return (check_handler<Handler, M, As>() && ...);

@@ -65,7 +65,7 @@ void handler_history::handle_blocking(const message_type* type) {
 }
 
 void handler_history::handle_answered(const request_record& request, instant now) {
-  if (request.has_refused_call.load(std::memory_order_relaxed)) return;  // its short time proves nothing
+  if (request.has_refused_call.load(std::memory_order_relaxed)) return;  // it ended early, so skip this sample
   const bool is_late = now >= request.time.deadline;
   // During an overload, refusals keep the waits at about a third of the timeout. A wait that is a little shorter by
   // chance must not end that state, or all requests would be admitted until the callee refuses their calls.

@@ -28,7 +28,7 @@ class handler_history {
   [[nodiscard]] static bool have_calls_waited_long(const request_record& request) noexcept {
     return duration{request.nested_wait.load(std::memory_order_relaxed)} > request.time.timeout() / 4;
   }
-  /// True if even a request that has not waited must be judged.
+  /// True if `refuses` must check every request, not only those that have waited long.
   [[nodiscard]] bool judges_all(instant now) const noexcept {
     return now < judges_all_until_.load(std::memory_order_relaxed);
   }
@@ -40,11 +40,11 @@ class handler_history {
   /// A handler has called `run_blocking`.
   void handle_blocking(const message_type* type);
   void handle_answered(const request_record& request, instant now);
-  /// The request has waited in its mailbox until it was too late.
+  /// Called when a request has waited in its mailbox too long to be answered in time.
   void handle_missed(const request_record& request) noexcept { blocking_limit_.handle_missed(request); }
   void handle_call_refused(const request_record& request) noexcept { calls_limit_.handle_missed(request); }
 
-  std::atomic<std::uint32_t> open_calls{0};  ///< that the handlers have made; see `ask_origin`
+  std::atomic<std::uint32_t> open_calls{0};  ///< the handlers' unanswered asks; see `ask_origin`
 
  private:
   /// The minimum of the last three samples, so that a few slow requests cause no load shedding. The samples expire
@@ -62,8 +62,8 @@ class handler_history {
     const message_type* type{nullptr};
     bool has_ever_blocked{false};
     int blocking_votes{0};        ///< above 0 if most of the latest requests have used a blocking thread
-    recent_time wait_per_call{};  ///< what its calls have waited, divided by `open_calls`
-    recent_time own_time{};       ///< of the handler, without that wait
+    recent_time wait_per_call{};  ///< the time that the handler's asks spent queued, divided by `open_calls`
+    recent_time own_time{};       ///< the handler's duration, minus the time that its asks spent queued
   };
 
   [[nodiscard]] static entry& entry_of(std::vector<entry>& entries, const message_type* type);
@@ -71,9 +71,9 @@ class handler_history {
 
   guarded<std::vector<entry>> entries_;
   std::atomic<instant> judges_all_until_{instant::min()};  // written under the lock of `entries_`
-  /// A request often needs the blocking threads several times in a row, so it gets only a quarter for each.
+  /// A request often makes several blocking calls in a row, so each may wait only a quarter of the remaining time.
   wait_limit blocking_limit_{/*overloaded_divisor=*/4};
-  /// Stricter than the callees' mailboxes, so that a request is refused before its calls are.
+  /// Stricter than the limit of the callees' mailboxes, so that a request is rejected before its nested asks would be.
   wait_limit calls_limit_{/*overloaded_divisor=*/3};
 };
 

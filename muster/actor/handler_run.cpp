@@ -30,7 +30,7 @@ void handler_run::call_hook(const Hook& hook) noexcept {
                      .with("cause", cause)
                      .with("message", "a trace hook threw an exception, so a span may be missing; fix the hook"));
   };
-  // A hook may send its span to an actor. With a trace, that message would call the hook again.
+  // Run the hook without a trace. It may send its span to an actor, and a traced message would trigger it again.
   const trace_scope untraced{trace_ptr{}};
   try {
     if (hook) hook(*span_);

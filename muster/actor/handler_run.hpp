@@ -28,18 +28,18 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   struct subject {
     const message_type& type;
     work_figures* figures{nullptr};    ///< null if the run is only traced
-    instant queued_at{instant_never};  ///< unknown for a message that has come before its actor was measured
+    instant queued_at{instant_never};  ///< unset if the message arrived before the actor was measured
     instant deadline{instant_never};
   };
 
-  /// Begins the run in the running code's trace. The hook `on_start` may replace that trace.
+  /// Starts the run within the current trace. The hook `on_start` may replace that trace.
   handler_run(cell& actor, const subject& work);
   handler_run(const handler_run&) = delete;
   handler_run& operator=(const handler_run&) = delete;
   ~handler_run();
 
-  /// Only the first call counts. Without one, the outcome is `handled` or `late`. For a refusal it ends the span, but
-  /// counts nothing; see `instruments::handle_refusal`.
+  /// Records the outcome; later calls are ignored. If it is never called, the destructor records `handled` or `late`.
+  /// For a rejected request it only ends the span, because `instruments::handle_refusal` does the counting.
   void finish(request_outcome outcome) noexcept;
 
  private:
@@ -56,7 +56,7 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   std::unique_ptr<handler_span> span_;  // null unless there is a trace and a hook
 };
 
-/// The name under which people know a type: for a `call`, that of its request.
+/// The type's name for logs and traces. For a `call`, it is the name of the wrapped request.
 [[nodiscard]] std::string_view shown_name(const message_type& type) noexcept;
 
 }  // namespace muster::actor_kernel

@@ -149,7 +149,7 @@ std::size_t kernel_state::actor_count() const {
 }
 
 void kernel_state::for_each_actor(const std::function<void(cell&)>& visit) const {
-  // Each spawn takes the directory's lock, so a million actors are visited in slices.
+  // Visit the actors in slices, because holding the directory's lock for long would block every spawn.
   constexpr std::size_t slice_size = 1024;
   std::vector<boost::intrusive_ptr<cell>> slice;
   std::size_t bucket = 0;
@@ -252,7 +252,7 @@ result<void> kernel_state::shutdown(duration timeout) {
     // Give the log a moment to flush. If the log blocks for longer, the actor system's destructor waits for it.
     (void)executor_.wait(stopped_, deadline_after(executor_.now(), std::chrono::seconds{1}));
   }
-  // Another thread may wait too, as in `node::run`, and may be the one that has given up.
+  // Read the shared result, because another waiting thread, as in `node::run`, may have timed out first.
   auto failure = directory_.with([](const directory& locked) { return locked.stop_failure; });
   if (failure) return fail(*std::move(failure));
   return {};

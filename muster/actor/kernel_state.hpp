@@ -85,7 +85,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void handle_ended(cell& stopped);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
-  /// Fails the asks with this type of request to the singleton or entity at this path, whose host cannot read it.
+  /// Fails all asks with this request type to the singleton or entity at `key_path`. Called when its host cannot decode
+  /// that type.
   void handle_unreadable(std::string_view key_path, std::string_view request_name);
   /// Lets `handler` supply the endpoints for all paths that begin with `prefix`. For example, with the prefix
   /// "/system/entities/cart/", `find("/system/entities/cart/42", any_incarnation)` returns `handler`'s `find("42")`.
@@ -100,12 +101,12 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Calls `visit` without a lock. While actors start and stop, it may miss some, or visit them twice.
   void for_each_actor(const std::function<void(cell&)>& visit) const;
 
-  // For `settle`.
+  // The following members are used by `settle`.
   /// The actors below /user that are busy or may have coroutines, oldest first.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
   /// While this is true, the requests of other nodes are refused, so that they go to another instance.
   [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
-  /// The schedule of the shutdown, or else of a stop that begins now.
+  /// Returns the schedule of the shutdown in progress. If there is none, returns a schedule that starts now.
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> settlers{0};
   std::atomic<std::size_t> owed_answers{0};  ///< see `remote_target::handle_ref_received`
@@ -128,14 +129,15 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors still run, until other nodes have stopped sending and all have settled
+    leaving,  ///< actors run until other nodes stop sending and `settle` is done
     stopping_user,
     finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,
     stopped,
   };
   struct directory {
-    // The keys point into the cells' paths. Of the cells with one path, all but one are superseded.
+    // The keys point into the cells' paths. If several cells have the same path, all but one are superseded (see
+    // `life_driver::is_superseded`).
     std::unordered_multimap<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
     // These two hold only top-level actors.
     cell_list user_actors;
@@ -148,7 +150,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::uint64_t awaited_actor{0};           // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
 
-    /// With `any_incarnation`, the actor that has this path's name now. May be null.
+    /// Returns null if there is no such actor. `any_incarnation` matches the actor that currently owns the path.
     [[nodiscard]] cell* find(std::string_view path, actor_incarnation incarnation) const;
   };
 

@@ -26,9 +26,10 @@ class envelope : public short_lived {
   /// The message's type, or null for a signal. An undelivered signal is not a dead letter.
   [[nodiscard]] virtual const message_type* type() const noexcept { return nullptr; }
 
-  /// True for a message whose sender has waited for room. A full mailbox takes it, because the sender cannot repeat it.
+  /// True if the sender has obeyed backpressure. Even a full mailbox accepts such a message, because the sender cannot
+  /// resend it.
   [[nodiscard]] virtual bool has_credit() const noexcept { return false; }
-  /// True for a signal that stays behind the messages before it while they wait for the actor's next instance.
+  /// True for a signal that must not overtake messages that are held for the actor's next instance.
   [[nodiscard]] virtual bool waits_with_messages() const noexcept { return false; }
   /// True for a signal that is delivered even while the actor's coroutines hold back the envelopes before it.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
@@ -38,12 +39,12 @@ class envelope : public short_lived {
 
   envelope* next{nullptr};
   request_ptr request;  ///< null unless the message is the request of an ask
-  trace_ptr trace;      ///< the sender's
-  /// When the message was sent, or has reached this node. It may be unknown if its receiver is not measured.
+  trace_ptr trace;      ///< the sender's trace, or null
+  /// When the message was sent, or when it arrived from another node. It may be unset if the receiver is not measured.
   instant queued_at{instant_never};
-  bool is_counted{false};  ///< by its receiver's `actor_meter`
-  bool is_encoded{false};  ///< `deliver` only decodes it; see `cell::decode_in_turn`
-  /// True for a message that is meant for the key of a singleton or an entity, and not for one instance of it.
+  bool is_counted{false};  ///< the receiver's `actor_meter` has counted this message
+  bool is_encoded{false};  ///< if true, `deliver` only decodes; see `cell::decode_in_turn`
+  /// True for a message that is addressed to a singleton or an entity by key, so that a later instance may handle it.
   bool outlives_instance{false};
 };
 
@@ -99,7 +100,7 @@ class mailbox {
   [[nodiscard]] close_result close() noexcept;
   [[nodiscard]] bool is_idle() const noexcept { return top_.load(std::memory_order_acquire) == idle_mark(); }
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
-  /// The calls of `push` with an envelope that `is_counted`.
+  /// The number of `push` calls whose envelope had `is_counted` set.
   [[nodiscard]] std::uint64_t counted_pushes() const noexcept {
     return counted_pushes_.load(std::memory_order_relaxed);
   }
@@ -114,7 +115,7 @@ class mailbox {
 
   /// The newest envelope, `idle_mark()` or `closed_mark()`. Null if the mailbox is empty and the reader is not idle.
   alignas(2 * sizeof(std::uint64_t)) std::atomic<envelope*> top_{nullptr};
-  /// The alignment keeps it in the cache line of `top_`, which a sender needs anyway.
+  /// The alignment of `top_` puts this counter in the same cache line, which a sender writes anyway.
   std::atomic<std::uint64_t> counted_pushes_{0};
 };
 

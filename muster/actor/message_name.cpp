@@ -15,8 +15,9 @@ auto& names_of_differing_types() {
   return names;
 }
 
-/// GCC's `type_info` tells such types apart by itself, but Clang's does not. The marks are those of the Itanium ABI for
-/// an unnamed namespace and for a type inside a function, and Clang's for a type without a name.
+/// Detects types that are local to a source file. GCC's `type_info` distinguishes two such types with the same name,
+/// but Clang's does not. The markers are the Itanium ABI's for an unnamed namespace and for a type inside a function,
+/// and Clang's for an unnamed type.
 bool is_private_to_its_file(std::string_view mangled_name) {
   constexpr std::array marks{"_GLOBAL__N", "IZL", "IZN", "$_"};
   return std::ranges::any_of(marks, [&](const char* mark) { return mangled_name.find(mark) != mangled_name.npos; });

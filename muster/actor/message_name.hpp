@@ -105,7 +105,8 @@ struct message_type {
 };
 
 [[nodiscard]] bool is_same_type_in_two_binaries(const message_type& a, const message_type& b) noexcept;
-/// Says that two binaries have types with this `message_name` whose members differ. Any thread may call it.
+/// Records that two binaries define this message with different members, so that `is_same_type` treats them as
+/// different types. Any thread may call it.
 void keep_types_apart(std::string_view name);
 
 [[nodiscard]] inline bool is_same_type(const message_type& a, const message_type& b) noexcept {

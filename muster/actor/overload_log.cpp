@@ -6,7 +6,7 @@
 
 namespace muster::actor_kernel {
 
-/// The target of a timer must be an endpoint. This one takes no message.
+/// Receives an overload's timer. It is an endpoint only because timers require one, and accepts no messages.
 class overload_log::alarm final : public stopped_target {
  public:
   alarm(overload_log& owner, receiver overloaded)

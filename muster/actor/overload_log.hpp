@@ -16,8 +16,8 @@ namespace muster::actor_kernel {
 
 class kernel_state;
 
-/// Logs the start and the end of each overload. One begins when a receiver refuses a message for lack of time or room,
-/// and ends when it has refused none for `quiet_time`. Thread-safe.
+/// Logs the start and the end of each overload. An overload begins when a receiver rejects a message because of its
+/// deadline or a full queue. It ends after `quiet_time` without a rejection. Thread-safe.
 class overload_log {
  public:
   static constexpr duration quiet_time = std::chrono::seconds{5};
@@ -31,7 +31,7 @@ class overload_log {
 
  private:
   class alarm;
-  using receiver = std::pair<std::string_view, std::string>;  // its kind and name
+  using receiver = std::pair<std::string_view, std::string>;  // the receiver's kind and name
   struct overload {
     instant first_refusal;
     instant last_refusal;

@@ -40,7 +40,7 @@ class work_awaiter {
   coroutine_set::position waiter_;
 };
 
-/// `co_await temporary` takes the outcome out of it.
+/// The awaiter for a temporary `awaitable`. It moves the outcome into the value of `co_await`.
 template <typename T>
 struct temporary_awaiter : work_awaiter {
   awaited<T> await_resume() const {  // NOLINT(*-nodiscard,*-shadowing-*): it adds a value, which may be void
@@ -49,7 +49,7 @@ struct temporary_awaiter : work_awaiter {
   }
 };
 
-/// A coroutine begins when it is called. Until it ends, it is in its actor's `coroutine_set`.
+/// The base of the promise types. A coroutine starts eagerly, and stays in its actor's `coroutine_set` until it ends.
 class basic_promise : public eager_start {
  public:
   // The compiler passes the coroutine's parameters. For a member function or a lambda, the object comes first.
@@ -97,7 +97,7 @@ class basic_promise : public eager_start {
   const coroutine_set::position position_;
 };
 
-/// For a coroutine that returns `void`. Its exception goes to the actor's supervision.
+/// The promise of a coroutine that returns `void`. Its exception goes to the actor's supervision.
 class handler_promise : public basic_promise {
  public:
   using basic_promise::basic_promise;
@@ -107,7 +107,8 @@ class handler_promise : public basic_promise {
   void unhandled_exception() const { owner_.instance().coroutines().handle_exception(std::current_exception()); }
 };
 
-/// For a *step*, a coroutine that returns an `awaitable`. Its exception goes to the coroutine that awaits it.
+/// The promise of a *step*, a coroutine that returns an `awaitable`. Its exception goes to the coroutine that awaits
+/// it.
 template <typename T>
 class basic_step_promise : public basic_promise {
  public:
@@ -132,7 +133,7 @@ class basic_step_promise : public basic_promise {
   const std::shared_ptr<typed_work_state<T>> state_{std::make_shared<typed_work_state<T>>(owner_)};
 };
 
-// A promise must not declare both `return_value` and `return_void`.
+// `void` needs a specialisation, because a promise must not declare both `return_value` and `return_void`.
 template <typename T>
 struct step_promise : basic_step_promise<T> {
   using basic_step_promise<T>::basic_step_promise;
@@ -184,7 +185,8 @@ struct checked_traits : promise_for<Return> {
   static_assert((check_parameter<Return, Parameters>() && ...));
 };
 
-/// For a coroutine without a context. It is a promise only so that the compiler reports nothing else.
+/// Produces a readable compile error for a coroutine without a context parameter. It derives from a real promise only
+/// to suppress follow-up errors.
 template <typename Return>
 struct promise_without_context : promise_for<Return>::promise_type {
   static_assert(!std::is_same_v<Return, Return>,
@@ -194,7 +196,7 @@ struct promise_without_context : promise_for<Return>::promise_type {
 
 }  // namespace muster::actor_kernel
 
-// Any other specialisation is more specific, so this one takes nothing away from a program's own coroutines.
+// Any other specialisation is more specific and wins, so this one does not affect a program's own coroutines.
 template <muster::actor_kernel::coroutine_return Return, typename... Parameters>
 struct std::coroutine_traits<Return, Parameters...> {
   using promise_type = muster::actor_kernel::promise_without_context<Return>;

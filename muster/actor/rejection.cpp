@@ -44,7 +44,7 @@ void record_refusal(cell& receiver, request_outcome reason) {
 
 void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason) {
   kernel.dead_letter_sink().publish(refs::any(&to), *item.type(), reason);
-  // The timer of another node's ask has fired before its request expires here.
+  // A remote asker needs no notice of an expired request, because its own timer has already fired.
   if (!item.request || (item.request->origin && reason == dead_letter_reason::expired)) return;
   fail_request(kernel, *item.request, error_of(reason, to, item.type()->log_name), request_fate::not_delivered);
 }

@@ -12,11 +12,11 @@ namespace muster::actor_kernel {
 /// The name of a message without the suffix that a `call` or its reply adds.
 [[nodiscard]] std::string_view declared_part(std::string_view type_name) noexcept;
 
-/// The error of an ask whose request for `to` has become a dead letter. `cause` is what the receiving node has said.
+/// The error of an ask whose request for `to` has become a dead letter. `cause` is the receiving node's explanation.
 [[nodiscard]] error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name,
                              std::string_view cause = {});
 
-/// Ends the request's ask, on whichever node it is.
+/// Fails the request's ask, whether the asker is local or remote.
 void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate);
 
 /// Counts a message that no handler of this actor will see, and logs an overload.

@@ -24,7 +24,8 @@ class outbound_message {
 
   [[nodiscard]] virtual std::string_view name() const = 0;
   virtual void write(byte_writer& out) const = 0;
-  /// True if it must not pass any earlier message to the same node, not even a large one for another actor.
+  /// True if this message must not overtake any earlier message to the same node, not even a large one for another
+  /// actor.
   [[nodiscard]] virtual bool is_barrier() const { return false; }
   /// True if a queue has accepted the message before, so that a full mailbox must not refuse it.
   [[nodiscard]] virtual bool has_credit() const { return false; }
@@ -46,7 +47,7 @@ class death_watch {
       : target_{std::move(target)}, watcher_{std::move(watcher)} {}
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
-  /// Tells the watchers of one actor system apart.
+  /// Identifies the watcher within its actor system.
   [[nodiscard]] actor_incarnation watcher_number() const noexcept { return watcher_->incarnation(); }
   /// Notifies the watcher that the actor or its node is gone. Any thread may call it, and repeated calls are harmless.
   void notify_terminated() const { watcher_->handle_terminated(target_); }
@@ -73,7 +74,7 @@ class remote_route {
   /// and fails with `limit_exceeded` if the send queue to the node is full, `invalid_argument` if the message is too
   /// large, or `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
-  /// False while `tell` may fail with `limit_exceeded`, or while that actor is behind with this node's messages.
+  /// False while `tell` may fail with `limit_exceeded`, or while that actor has a backlog of this node's messages.
   [[nodiscard]] virtual bool has_room(const actor_address& /*to*/) const { return true; }
 
   /// Calls `subscription.notify_terminated()` when the actor stops, or when its node crashes or is removed. If the
@@ -87,7 +88,8 @@ class remote_route {
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
   /// when those nodes no longer send or a timeout expires. `on_done` may run before this function returns.
   virtual void begin_leave(std::function<void()> on_done) { on_done(); }
-  /// The users' actors have stopped. Calls `on_done` like `begin_leave`, when their last messages have arrived.
+  /// Called after the user actors have stopped. Calls `on_done`, as `begin_leave` does, once their last messages have
+  /// arrived.
   virtual void finish_sending(std::function<void()> on_done) { on_done(); }
 };
 
@@ -99,11 +101,13 @@ inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
 /// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
-/// After `refused` come the handler's `errc` as one byte, its message, and the byte 1 if no handler has seen the
-/// request. Release 0.2.0 ignores all of these, and 0.3.0 the last. Since 0.8.0, a message follows `beyond_limit`.
+/// On the wire, `refused` is followed by the handler's `errc` (one byte), the error message, and the byte 1 if no
+/// handler has seen the request. Release 0.2.0 ignores all three, and 0.3.0 ignores the last. Since 0.8.0,
+/// `beyond_limit` is followed by an error message.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
-/// Tells the ask of another node that one `reply_to` brings no answer. `cause` is not sent with `unsendable`.
+/// Tells a remote asker that this copy of its `reply_to` will not be answered. `cause` is not sent if the reason is
+/// `unsendable`.
 void report_unanswered(const kernel_state& kernel, const actor_address& asker, std::string_view asked_path,
                        std::optional<unanswered_reason> reason, const error& cause = {});
 
@@ -138,7 +142,7 @@ class remote_target : public endpoint {
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
-  /// This process owes no answer any more.
+  /// Records that this process no longer owes an answer.
   void discharge() noexcept;
 
   const std::shared_ptr<kernel_state> kernel_;

@@ -12,8 +12,8 @@
 #include "muster/base/deletion_reason.hpp"
 #include "muster/base/instant.hpp"
 
-/// There are two kinds of request. One carries a member `reply_to`. The other only names its reply, and is wrapped in
-/// a `call` when it is asked:
+/// There are two kinds of request. One carries a member `reply_to`. The other only *names its reply*, by declaring a
+/// `reply` type, and is wrapped in a `call` when it is asked:
 ///
 ///     struct greet { using reply = std::string; std::string who; };
 namespace muster {
@@ -33,7 +33,8 @@ namespace actor_kernel {
 template <typename T>
 concept reply_type = std::is_void_v<T> ||(sizeof(T) != 0 && std::is_move_constructible_v<T>);
 
-/// A message with a member type `reply`, and without a `reply_to`. g++ also finds that name in a class called `reply`.
+/// A message with a member type `reply`, and without a `reply_to`. The last condition is for g++, where `T::reply` also
+/// matches if T or one of its bases is itself called `reply`.
 template <typename T>
 concept names_reply = !requires {
   &T::reply_to;
@@ -53,7 +54,7 @@ template <typename Request>
 struct answer_to : std::type_identity<reply_of<Request>> {};
 template <names_reply Request>
 struct answer_to<Request> : std::type_identity<typename Request::reply> {};
-/// What an ask of either kind of request yields.
+/// The type of the answer, for either kind of request.
 template <askable Request>
 using answer_type = typename answer_to<Request>::type;
 
@@ -75,12 +76,12 @@ struct derived_name {
   static constexpr std::string_view value{stored.text, stem == 0 ? 0 : sizeof stored.text};
 };
 
-/// The reply to a `call`. It lends the value a name, so any type that can be serialised may be a reply.
+/// The reply to a `call`. This wrapper supplies the `message_name`, so any serialisable type can be a reply.
 template <typename Request>
 struct call_reply {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'r'>::value;
   std::conditional_t<std::is_void_v<typename Request::reply>, std::monostate, typename Request::reply> value;
-  duration queued_time{0};  ///< how long the request, and the calls of its handler, have waited in mailboxes
+  duration queued_time{0};  ///< the time that the request and its nested asks spent in mailboxes
 };
 
 template <typename Request>
@@ -88,7 +89,7 @@ struct call {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'c'>::value;
   Request content;
   actor_ref<call_reply<Request>> reply_to;
-  request_time time{};  ///< for nodes of 0.4.0, which know no `request_record`
+  request_time time{};  ///< for nodes of release 0.4.0, which have no `request_record`
 };
 
 template <typename T>
@@ -114,7 +115,7 @@ template <typename M>
 struct calls_added : std::conditional<names_reply<M>, std::variant<M, call<M>>, M> {};
 template <typename... Ms>
 struct calls_added<std::variant<Ms...>> : add_calls<std::variant<Ms...>, Ms...> {};
-/// The message type of an actor that accepts M, and answers those of its alternatives that name a reply.
+/// M, extended by a `call` for each of its alternatives that declares a `reply` type.
 template <typename M>
 using with_calls = typename calls_added<M>::type;
 
@@ -129,10 +130,10 @@ template <typename M, typename Endpoint>
   }
 }
 
-/// Why an actor that accepts the request does not accept its `call`.
+/// Returns the error for asking an actor that accepts the request's type but not its `call`, and so cannot answer.
 [[nodiscard]] error unanswerable(const endpoint& target, const message_type& request);
 
-/// Returns the `make_request` of an ask, for one call.
+/// Returns a `make_request` function for `ask`, which sets `request.reply_to`. It may be called only once.
 template <request_message Request>
 [[nodiscard]] auto with_reply_to(Request request) {
   return [request = std::move(request)](const actor_ref<reply_of<Request>>& reply_to) mutable {

@@ -7,14 +7,14 @@
 
 namespace muster {
 
-/// What has become of a message at its receiver.
+/// The outcome of a message at its receiver, for metrics and traces.
 enum class request_outcome : std::uint8_t {
   handled,
-  late,       ///< it was handled, but its caller had given up by the end
+  late,       ///< handled, but the handler finished after the deadline
   error,      ///< the handler has returned an error
   exception,  ///< the handler has thrown
-  cancelled,  ///< a stop, a restart or a move has destroyed the handler's coroutine
-  // No handler has seen it. These mean the same as in `dead_letter_reason`.
+  cancelled,  ///< a stop, a restart or a handoff has destroyed the handler's coroutine
+  // In the remaining cases, no handler has seen the message. They mean the same as in `dead_letter_reason`.
   expired,
   overloaded,
   mailbox_full,

@@ -16,8 +16,8 @@ namespace muster::actor_kernel {
 
 struct message_type;
 
-/// The time for which the caller of a request waits, by this node's clock. For a request of another node, it starts at
-/// the arrival.
+/// The period in which the caller waits for an answer, on this node's clock. For a request from another node, it starts
+/// when the request arrives.
 struct request_time {
   instant start{};
   instant deadline{instant_never};
@@ -25,9 +25,8 @@ struct request_time {
   [[nodiscard]] duration timeout() const noexcept { return deadline - start; }
 };
 
-/// Travels with the request of an ask until a handler has it: in its envelope, and between nodes in the link's heading.
-/// So each queue on the way can judge the request, and tell its caller, without decoding it. See
-/// docs/internals/adr/0035.
+/// The metadata of an ask's request. It travels in the envelope, and between nodes in the link's message header. So
+/// each queue on the way can reject the request and notify its caller without decoding it. See docs/internals/adr/0035.
 class request_record final : public boost::intrusive_ref_counter<request_record>, public short_lived {
  public:
   request_record(std::uint64_t ask_number, request_time allowed_time, std::uint8_t ask_depth,
@@ -41,15 +40,15 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
   // The queue that holds the request may race with the caller. If `try_withdraw` wins, no handler will ever see the
   // request.
 
-  /// The request enters a queue of this node, which calls `try_take` before it passes the request on.
+  /// Call this when the request enters a local queue. The queue must call `try_take` before it passes the request on.
   void mark_waiting() noexcept { (void)try_change(stage::taken, stage::waiting); }
   [[nodiscard]] bool try_take() noexcept { return try_change(stage::waiting, stage::taken); }
   [[nodiscard]] bool try_withdraw() noexcept { return try_change(stage::waiting, stage::withdrawn); }
 
-  const std::uint64_t ask;                         ///< its number on the asking node
-  const std::shared_ptr<const actor_node> origin;  ///< null if this node has asked
-  const request_time time;                         ///< only a request that names its reply has a deadline
-  /// 0 for new work. An ask of a handler is one deeper than the request that it handles.
+  const std::uint64_t ask;                         ///< the ask's number on the asking node
+  const std::shared_ptr<const actor_node> origin;  ///< the asking node; null for a local ask
+  const request_time time;                         ///< has a deadline only if the request declares a `reply` type
+  /// The nesting depth: 0 for new work. A handler's asks are one level deeper than the request that it handles.
   const std::uint8_t depth;
 
   // Notes for the `handler_history` of the actor that handles the request.
@@ -58,12 +57,12 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
   const message_type* handled_type{nullptr};
   instant begun_at{instant_never};
   std::atomic<duration::rep> nested_wait{0};     ///< the sum of the `call_reply::queued_time` of its handler's calls
-  std::atomic<std::uint32_t> open_calls_max{0};  ///< the most `handler_history::open_calls` at one of those
+  std::atomic<std::uint32_t> open_calls_max{0};  ///< the peak of `handler_history::open_calls` at those calls
   std::atomic<bool> has_refused_call{false};
 
  private:
   enum class stage : std::uint8_t {
-    taken,  ///< it is on its way, or a handler may have seen it
+    taken,  ///< in transit, or possibly seen by a handler
     waiting,
     withdrawn,
   };

@@ -7,8 +7,8 @@
 
 #include "muster/actor/actor_system.hpp"
 
-/// Lets a fast sender wait until its target has room, so that no message is refused. A target is an `actor_ref`, also
-/// to a singleton or an entity, or a `topic`.
+/// Backpressure: lets a fast sender wait until its target has room, so that no message is rejected. The target is a
+/// `topic` or an `actor_ref`, which may refer to a singleton or an entity.
 namespace muster {
 
 template <typename T>
@@ -30,8 +30,8 @@ template <bounded_target Target>
       *system.kernel(), [&] { return target.has_room(); }, timeout);
 }
 
-/// Calls `done` in a later turn of this actor, when `target.has_room()` or with `timed_out`. Like a timer, the wait
-/// ends when the actor stops or restarts.
+/// Calls `done` in a later turn of this actor: with success once `target.has_room()`, or with `timed_out`. Like a
+/// timer, the wait is cancelled when the actor stops or restarts.
 template <typename M, bounded_target Target>
 void when_room(actor_context<M>& self, Target target, any_duration timeout, std::function<void(result<void>)> done) {
   actor_kernel::when_room(

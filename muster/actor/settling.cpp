@@ -12,7 +12,7 @@ namespace {
 
 /// Each round follows a chain of messages for at least one hop.
 constexpr int settling_rounds_max = 8;
-/// A message may go to an actor that a round has just found idle, so one round without work proves too little.
+/// An actor may get a message just after a round has found it idle, so one idle round is not enough.
 constexpr int idle_rounds_needed = 2;
 constexpr duration poll_interval = std::chrono::milliseconds{5};
 
@@ -61,7 +61,7 @@ class probe_signal final : public envelope {
   probe_signal(std::shared_ptr<settling_round> probe, const stop_schedule& times) noexcept
       : probe_{std::move(probe)}, times_{times} {}
   void deliver(cell& to) override {
-    // A loop in `on_start` serves no caller, and has no end.
+    // Ignore coroutines of `on_start`: such a loop serves no caller, and may never end.
     if (!to.instance().has_open_coroutines() || to.life().cycle().stage == life_stage::loading) return;
     if (!to.instance().coroutines().has_stalled(times_, to.now())) probe_->has_found_work = true;
   }
@@ -72,7 +72,7 @@ class probe_signal final : public envelope {
   const stop_schedule times_;
 };
 
-/// Keeps `is_settling` true, and calls `on_done` however the settler ends.
+/// Keeps `is_settling` true while it exists. The destructor calls `on_done`, no matter why the settler stops.
 class settling_scope {
  public:
   settling_scope(std::shared_ptr<kernel_state> kernel, std::function<void()> on_done) noexcept
@@ -97,7 +97,7 @@ class settler final : public actor<settling_step> {
       : scope_{std::move(scope)}, times_{times}, placed_{placed} {}
 
   void on_start(context& self) override {
-    // An actor may keep a `reply_to` for ever, and the timeout of its ask is unknown here.
+    // Limit the wait for owed answers: an actor may keep a `reply_to` forever, and the asker's timeout is unknown here.
     owed_until_ = self.now() + default_ask_timeout;
     self.after(times_.settled_by - self.now(), {settling_event::timeout});
     self.after(times_.patient_until - self.now(), {settling_event::probe_due});
@@ -133,7 +133,8 @@ class settler final : public actor<settling_step> {
     if (kernel.asks().hold_until_ended(round)) round->has_found_work = true;
     for (const auto& active : kernel.active_user_actors(placed_)) {
       if (active->is_busy()) round->has_found_work = true;
-      // The first signal sees the running coroutines, and the second follows the messages that these hold back.
+      // The first signal overtakes, to find the running coroutines. The second queues behind the messages that they
+      // hold back.
       for (const bool waits : {false, true}) active->signal(std::make_unique<round_signal>(round, waits));
     }
   }

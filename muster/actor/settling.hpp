@@ -13,8 +13,8 @@ class kernel_state;
 /// Singletons, entities and their children are *placed* actors.
 enum class placed_actors : std::uint8_t { left_out, included };
 
-/// Lets the users' actors finish what they have accepted, while all of them still run. Calls `on_done` once, on any
-/// thread, and perhaps before it returns. Meanwhile `kernel_state::is_settling` is true.
+/// Lets the user actors finish their accepted work before any of them is stopped. Calls `on_done` once, on any thread,
+/// and perhaps before it returns. Meanwhile `kernel_state::is_settling` is true.
 ///
 /// It waits in *rounds*. Each ends when the messages, coroutines and asks that existed at its start are done. A system
 /// with timers or loops never comes to rest, so the number of rounds is bounded, and so is the time, by

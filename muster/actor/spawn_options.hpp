@@ -27,12 +27,12 @@ enum class actor_threads : std::uint8_t {
   own,       ///< one dedicated thread for the actor's lifetime, for code that must always run on the same thread
 };
 
-/// Which requests an actor does not handle because they come too late. This concerns only requests that name their
-/// `reply`. See docs/reference/actor-guarantees.md.
+/// Load shedding: which late requests an actor rejects. It applies only to requests that declare a `reply` type. See
+/// docs/reference/actor-guarantees.md.
 enum class shedding : std::uint8_t {
-  early,    ///< those that have expired, and under overload those that probably would
-  expired,  ///< only those that have expired
-  never,    ///< it handles each request, even if the caller has given up
+  early,    ///< rejects expired requests and, under overload, those that would probably expire
+  expired,  ///< rejects only expired requests
+  never,    ///< handles every request, even if the caller has timed out
 };
 
 struct spawn_options {

@@ -25,7 +25,7 @@ struct spawn_location {
   std::shared_ptr<kernel_state> kernel;  ///< the state of the actor system
   boost::intrusive_ptr<cell> parent{};   ///< null for a top-level actor
   cell::level tree_level{cell::level::user};
-  /// Begins the name of a top-level actor whose options give none: "orders" in "/user/orders$6".
+  /// The prefix of a top-level actor's generated name: "orders" in "/user/orders$6".
   std::string_view name_stem{};
 };
 

@@ -5,9 +5,9 @@
 
 namespace muster::actor_kernel {
 
-/// How a graceful stop divides its timeout. Work has *stalled* if it only waits, for a sleep that ends after
-/// `drained_by`, or for an answer that has not come within `stall_time`. Such work may never end, like a long poll, so
-/// it gets only half of the time.
+/// How a graceful stop divides its timeout. Work has *stalled* if it is sleeping until after `drained_by`, or is
+/// waiting for an answer that has not come within `stall_time`. Such work may never end, like a long poll, so it gets
+/// only half of the time.
 struct stop_schedule {
   stop_schedule(instant start, duration timeout) noexcept
       : total{timeout},
@@ -18,9 +18,9 @@ struct stop_schedule {
 
   duration total;
   duration stall_time;
-  instant patient_until;  ///< the end of the wait for work that has stalled
-  instant settled_by;     ///< the actors are asked to stop, even if some still work
-  instant drained_by;     ///< their coroutines and queued messages are dropped
+  instant patient_until;  ///< until when the stop waits for stalled work
+  instant settled_by;     ///< when the actors are asked to stop, even if some are still busy
+  instant drained_by;     ///< when the remaining coroutines and queued messages are dropped
 };
 
 }  // namespace muster::actor_kernel

@@ -7,7 +7,7 @@
 
 namespace muster::actor_kernel {
 
-/// An actor's `supervision`, and its recent failures. Only the actor's turns use it.
+/// Applies the restart limit of an actor's `supervision`. Only the actor's turns use it.
 class supervisor {
  public:
   explicit supervisor(const supervision& rules) noexcept : rules_{rules} {}

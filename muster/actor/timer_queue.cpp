@@ -17,7 +17,7 @@ void timer_queue::set_alarm(state& locked) {
 void timer_queue::add(const timer_key& key, endpoint_ptr target) {
   state_.with([&](state& locked) {
     if (locked.closed) return;
-    // Timers with equal delays arrive in order. The hint spares them the search.
+    // Timers with equal delays arrive in order, so the hint avoids a search.
     locked.timers.emplace_hint(locked.timers.end(), key, std::move(target));
     set_alarm(locked);
   });
@@ -40,7 +40,7 @@ void timer_queue::close() {
 
 void timer_queue::run() noexcept {
   const instant now = executor_.now();
-  // It takes one timer at a time, because a target may add another that is due before the rest; see `ask_table`.
+  // Take one timer at a time, because a target may add another that is due before the rest; see `ask_table`.
   const auto take_expired = [&](state& locked) -> timer_map::node_type {
     const auto first = locked.timers.begin();
     if (first != locked.timers.end() && first->first.due <= now) return locked.timers.extract(first);

@@ -16,7 +16,7 @@
 
 namespace muster {
 
-/// Says to which trace some work belongs, and which span has caused it (W3C Trace Context, level 1). See
+/// Identifies the trace and the parent span of a piece of work (W3C Trace Context, level 1). See
 /// docs/guide/observing.md.
 struct trace_context {
   /// If `state` exceeds this size, only the entries that fit are passed on.
@@ -27,9 +27,9 @@ struct trace_context {
   std::uint8_t flags{0};                    ///< bit 0: the trace is sampled
   std::string state{};                      ///< the header `tracestate`
 
-  /// Reads the two headers of HTTP. Fails with `invalid_argument` if `traceparent` is malformed.
+  /// Parses the two HTTP headers. Fails with `invalid_argument` if `traceparent` is malformed.
   [[nodiscard]] static result<trace_context> parse(std::string_view traceparent, std::string_view tracestate = {});
-  /// The value of that header, such as "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01".
+  /// The value of the `traceparent` header, such as "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01".
   [[nodiscard]] std::string traceparent() const;
 
   friend bool operator==(const trace_context&, const trace_context&) = default;
@@ -40,7 +40,7 @@ struct trace_context {
 
 namespace actor_kernel {
 
-/// All messages of one handler share this.
+/// A reference-counted `trace_context`, shared by all messages that one handler sends.
 struct shared_trace : boost::intrusive_ref_counter<shared_trace> {
   explicit shared_trace(trace_context shared) noexcept : context{std::move(shared)} {}
   const trace_context context;
@@ -50,14 +50,15 @@ using trace_ptr = boost::intrusive_ptr<const shared_trace>;
 /// Returns null if an id is 0. Cuts `state` to its limit, and drops it if it is malformed.
 [[nodiscard]] trace_ptr share(trace_context context);
 
-/// The trace of the running code. In a turn that is the one of the actor's `work_context`, and otherwise the thread's.
+/// Returns the current trace: from the actor's `work_context` during a turn, and otherwise `trace_of_thread()`.
 [[nodiscard]] const trace_ptr& trace_here() noexcept;
-/// Null outside a turn.
+/// Points to the trace in the running actor's `work_context`. Null outside a turn.
 [[nodiscard]] trace_ptr* trace_of_turn() noexcept;
 /// The trace of the newest `thread_scope` that this thread has begun, and that has not ended.
 [[nodiscard]] const trace_ptr& trace_of_thread() noexcept;
 
-/// A `trace_scope` outside a turn. In foreign coroutines, such scopes end in any order and on any thread.
+/// The state of a `trace_scope` outside a turn. In another library's coroutines, such scopes may end in any order and
+/// on any thread.
 struct thread_scope : boost::intrusive_ref_counter<thread_scope> {
   trace_ptr trace;
   boost::intrusive_ptr<thread_scope> older;  ///< only the thread that has begun the scope uses it
@@ -66,11 +67,12 @@ struct thread_scope : boost::intrusive_ref_counter<thread_scope> {
 
 }  // namespace actor_kernel
 
-/// While it lives, each `tell`, `ask` and `run_blocking` of this thread or coroutine carries the trace. In an actor's
-/// coroutine it may live across a `co_await`. In a foreign coroutine, pass the trace to `tell` or `ask` instead.
+/// Attaches a trace to each `tell`, `ask` and `run_blocking` of this thread or coroutine while the scope exists. In an
+/// actor's coroutine, the scope may span a `co_await`. In another library's coroutine, pass the trace to `tell` or
+/// `ask` instead.
 class [[nodiscard]] trace_scope {
  public:
-  /// With `std::nullopt`, or with an id that is 0, they carry no trace.
+  /// With `std::nullopt`, or with an id that is 0, messages in this scope carry no trace.
   explicit trace_scope(std::optional<trace_context> context)
       : trace_scope{context ? actor_kernel::share(*std::move(context)) : nullptr} {}
   /// Internal.
@@ -80,8 +82,8 @@ class [[nodiscard]] trace_scope {
   ~trace_scope();
 
  private:
-  actor_kernel::trace_ptr outer_;                               // in a turn
-  boost::intrusive_ptr<actor_kernel::thread_scope> on_thread_;  // elsewhere
+  actor_kernel::trace_ptr outer_;                               // used in a turn: the trace to restore
+  boost::intrusive_ptr<actor_kernel::thread_scope> on_thread_;  // used outside a turn
 };
 
 }  // namespace muster

@@ -11,26 +11,26 @@
 
 namespace muster {
 
-/// The work of one handler for a message that has a trace, or of one function in `run_blocking`. The texts are valid
-/// until `on_end` returns.
+/// A span that covers one handler of a traced message, or one call of `run_blocking`. The string views are valid until
+/// `on_end` returns.
 struct handler_span {
-  /// It begins as the sender's context. What `on_start` leaves here is the handler's `current_trace`.
+  /// Initially the sender's context. `on_start` may change it, and the result becomes the handler's `current_trace`.
   trace_context context;
-  std::uint64_t parent_span_id{0};  ///< the sender's
-  std::string_view actor;           ///< its path
-  std::string_view key;             ///< of its service, or the name of its singleton or entities; may be empty
-  std::string_view message;         ///< the name of the type, or "run_blocking"
-  duration wait_time{0};            ///< on this node, before the handler
-  std::shared_ptr<void> data{};     ///< the program's own, such as a span of its tracing library
+  std::uint64_t parent_span_id{0};  ///< the sender's span
+  std::string_view actor;           ///< the actor's path
+  std::string_view key;             ///< the name of the actor's service, singleton or kind of entities; may be empty
+  std::string_view message;         ///< the name of the message type, or "run_blocking"
+  duration wait_time{0};            ///< how long the message was queued on this node
+  std::shared_ptr<void> data{};     ///< for the program's use, for example to hold its tracing library's span
 
-  // Only for `on_end`.
+  // These two are set only when `on_end` is called.
   duration handler_time{0};
   request_outcome outcome{request_outcome::handled};
 };
 
-/// Called in the turns of the actors below /user, so several calls may run at once. Each `on_start` is followed by one
-/// `on_end`: at the answer, or else when the handler and its coroutines have ended. What a hook sends has no trace.
-/// Its exception is logged.
+/// Callbacks that connect a tracing library. They run in the turns of the actors below /user, so calls may be
+/// concurrent. Each `on_start` is followed by one `on_end`: when the handler answers, or else when it and its
+/// coroutines have ended. Messages that a hook sends carry no trace. If a hook throws, the exception is logged.
 struct trace_hooks {
   std::function<void(handler_span&)> on_start{};
   std::function<void(const handler_span&)> on_end{};

@@ -25,7 +25,7 @@ class scope_list {
   [[nodiscard]] const actor_kernel::trace_ptr& trace() noexcept { return skip_ended(newest_) ? newest_->trace : none_; }
 
  private:
-  /// Returns whether a scope is left.
+  /// Unlinks the ended scopes at `link`. Returns true if an open scope remains.
   static bool skip_ended(scope_ptr& link) noexcept {
     while (link && link->has_ended) link = std::move(link->older);
     return link != nullptr;
@@ -61,7 +61,7 @@ trace_scope::trace_scope(actor_kernel::trace_ptr trace) noexcept {
 trace_scope::~trace_scope() {
   if (on_thread_) {
     on_thread_->has_ended = true;
-    (void)scopes_of_thread.trace();  // which removes it, if it is the newest
+    (void)scopes_of_thread.trace();  // unlinks this scope if it is the newest
   } else if (auto* const of_turn = actor_kernel::trace_of_turn()) {
     *of_turn = std::move(outer_);
   }

@@ -13,12 +13,12 @@
 
 namespace muster::actor_kernel {
 
-/// Logs the actors whose code holds a thread for too long, while they still hold it. A thread that hangs cannot report
-/// that, so each thread only notes what it runs, and another one calls `check`. Noting takes no lock and no clock.
+/// A watchdog that logs slow turns while they are still running. A hung thread cannot report itself, so each thread
+/// only records what it is running, and a separate thread calls `check`. Recording takes no lock and reads no clock.
 /// Thread-safe.
 class turn_watch {
  public:
-  /// While it lives, the watch sees the turns of the thread that has made it.
+  /// Registers the constructing thread with the watchdog for the lifetime of this object.
   class watched_thread {
    public:
     explicit watched_thread(turn_watch& watch);
@@ -45,8 +45,8 @@ class turn_watch {
     bool is_slow_{false};
   };
 
-  /// While it lives, this thread runs code of the actor. It must end before the actor's turn does. It has no effect on
-  /// a thread that is not watched, or for an actor that may run inside another one's turn.
+  /// Marks this thread as running the actor's code. The scope must end before the actor's turn does. It has no effect
+  /// on a thread that is not watched, or for an actor that may run inside another one's turn.
   class scope {
    public:
     scope(cell& actor, const message_type& operation) noexcept;
@@ -60,15 +60,15 @@ class turn_watch {
     watched_thread* const thread_;
   };
 
-  /// Within a `scope`, the actor goes on to another operation.
+  /// Records that the actor starts another operation within the current `scope`.
   static void note_operation(const message_type& operation) noexcept;
-  /// Call it in an actor's last turn. Afterwards the watch no longer uses the actor's address.
+  /// Call this in an actor's last turn. Afterwards the watchdog holds no raw pointer to the actor.
   static void forget_actor() noexcept;
 
   explicit turn_watch(duration limit) noexcept : limit_{limit} {}
   void set_limit(duration limit) noexcept { limit_ = limit; }
 
-  /// Returns when to call it again. Only one thread may call it.
+  /// Logs slow turns, and returns the time of the next check. Only one thread may call it.
   [[nodiscard]] instant check(instant now);
   [[nodiscard]] std::vector<running_handler> running_handlers(instant now) const;
   [[nodiscard]] std::uint64_t slow_count() const noexcept { return slow_count_; }
@@ -77,7 +77,7 @@ class turn_watch {
  private:
   struct slow_turn {
     running_handler handler;
-    const watched_thread* thread;  ///< only compared, because it may have ended
+    const watched_thread* thread;  ///< never dereferenced, because the thread may have exited
     instant since;
   };
 
@@ -91,7 +91,7 @@ class turn_watch {
   guarded<std::vector<watched_thread*>> threads_;
 
   // Only `check` uses these.
-  std::vector<slow_turn> logged_;  // those whose end is still to be logged
+  std::vector<slow_turn> logged_;  // slow turns whose start was logged, but not yet their end
   instant window_end_{instant::min()};
   std::size_t lines_in_window_{0};
   std::uint64_t left_out_{0};

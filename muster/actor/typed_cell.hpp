@@ -225,8 +225,9 @@ concept made_from = requires {
   new A(std::declval<Args>()...);
 };
 
-/// Whether `spawn<M>(name, function)` makes an actor that answers by `return`. In releases it has ignored what the
-/// function returns, also if M happens to have a member type `reply`. Such functions return nothing.
+/// True if `spawn<M>(name, function)` makes an actor that answers by `return`. Earlier releases ignored the return
+/// value, even if M happened to have a member type `reply`. To keep such programs compiling, a function that returns
+/// `void` does not answer, unless the reply is `void` too.
 template <typename M, typename Function>
 consteval bool answers_calls() {
   if constexpr (std::is_same_v<with_calls<M>, M> || is_variant<M>) {

@@ -12,9 +12,9 @@ namespace muster::actor_kernel {
 
 /// A message from another node, as bytes. A codec is users' code and may be slow, so it runs in the receiver's turn.
 ///
-/// Its `type` has the message's name, and lives as long as the process. It is not the `type_of` any type. The
-/// destructor runs no codec. But if neither of the last two functions was called, a `reply_to` in the message is still
-/// released.
+/// `type()` has the message's name and lives as long as the process, but is not the `type_of` of any C++ type. The
+/// destructor runs no codec. It still releases a `reply_to` in the message, unless `decode_for` or `handle_passed_on`
+/// was called.
 class undecoded_message : public envelope {
  public:
   undecoded_message() noexcept { is_encoded = true; }
@@ -23,16 +23,16 @@ class undecoded_message : public envelope {
   [[nodiscard]] virtual byte_view content() const noexcept = 0;
   /// The node that has sent or forwarded it.
   [[nodiscard]] virtual const actor_node& sender() const noexcept = 0;
-  /// Makes the message a dead letter of that node too.
+  /// Tells the sending node to record a dead letter too.
   virtual void report_undelivered() const {}
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
   /// Returns why the content could not be read, or an empty string.
   virtual std::string decode_for(endpoint& receiver) noexcept = 0;
-  /// The bytes have gone on to another node.
+  /// Called when the encoded message has been forwarded to another node.
   virtual void handle_passed_on() noexcept = 0;
 };
 
-/// While it exists, this thread decodes a message that was sent to this path. A `reply_to` in it remembers the path.
+/// Marks this thread as decoding a message that was sent to `path`. A `reply_to` in the message records that path.
 class decoding_scope {
  public:
   /// `receiver` may be null. Otherwise it is the endpoint at `*address`.
@@ -42,8 +42,8 @@ class decoding_scope {
   decoding_scope& operator=(const decoding_scope&) = delete;
   ~decoding_scope();
 
-  /// The current scope's receiver if `address` is the very object that the scope was given, and otherwise null. It
-  /// saves a decoder the search for the actor.
+  /// Returns the current scope's receiver if `address` is the same object (by identity) that the scope was given, and
+  /// otherwise null. This saves the decoder a lookup of the actor.
   [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
   /// When the message has reached this node, or `instant_never` if that is unknown.
   [[nodiscard]] static instant arrival() noexcept;
@@ -60,8 +60,8 @@ class decoding_scope {
   endpoint* const receiver_;
   const instant arrival_;
   mutable std::string failure_;
-  /// If a later member cannot be read, the asker must get the cause before it hears that its `reply_to` was dropped. So
-  /// the scope keeps that ref alive.
+  /// Keeps the decoded `reply_to` alive. If a later member fails to decode, the asker must receive that error before
+  /// the notice that its `reply_to` was dropped.
   mutable endpoint_ptr reply_to_;
 };
 

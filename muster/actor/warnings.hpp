@@ -2,7 +2,7 @@
 
 #include <coroutine>
 
-// Warnings for mistakes that a release has compiled. message/unnamed_reply.hpp explains the next lines.
+// Warnings for mistakes that earlier releases accepted. message/unnamed_reply.hpp explains the next lines.
 // clang-format off
 #pragma GCC system_header
 # 9 __FILE__
@@ -28,7 +28,7 @@ template <typename Request>
     "muster::awaitable<void>")]] constexpr void
 answers_too_early() noexcept {}
 
-// These return `auto`, so the compiler instantiates them at once, and warns before it reports what follows from them.
+// These functions return `auto`, so they are instantiated immediately and the warning precedes any follow-up errors.
 template <typename View>
 constexpr auto warn_of_view() noexcept {
   view_as_parameter<View>();
@@ -47,7 +47,8 @@ constexpr auto warn_of_reply_type() noexcept {
   "on_stop cannot be a coroutine, because it is destroyed at its first co_await: wait in receive, then call " \
   "self.stop()"
 
-/// A coroutine's type does not tell its name, but the default argument of a promise's function does.
+/// Starts a coroutine eagerly, and warns if it is `on_stop`. The coroutine's name is not part of its type, so it is
+/// taken from `__builtin_FUNCTION()` in a default argument.
 struct eager_start {
 #ifdef __clang__
 #pragma clang diagnostic push

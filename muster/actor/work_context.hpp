@@ -13,16 +13,16 @@ namespace muster::actor_kernel {
 struct work_context {
   /// The deadline of the call that the code handles, or `instant_never`.
   [[nodiscard]] instant deadline() const noexcept { return request ? request->time.deadline : instant_never; }
-  /// The context for a callback that the code arranges. Pass it to `instance::try_continue` before the callback runs.
+  /// Returns the context to save with a callback. Pass it to `instance::try_continue` before the callback runs.
   [[nodiscard]] work_context for_later() const noexcept { return {nullptr, generation, ask_depth, trace}; }
   void finish_run(request_outcome outcome) const noexcept {
     if (run) run->finish(outcome);
   }
 
   request_ptr request{};        ///< null unless the code handles the request of an ask
-  std::uint64_t generation{0};  ///< counts the actor's instances; the code belongs to this one
+  std::uint64_t generation{0};  ///< identifies the instance of the actor to which the code belongs
   std::uint8_t ask_depth{0};    ///< the `request_record::depth` of the asks that the code makes
-  trace_ptr trace{};            ///< of the messages that the code sends
+  trace_ptr trace{};            ///< attached to the messages that the code sends
   boost::intrusive_ptr<handler_run> run{};
 };
 

@@ -28,7 +28,7 @@ void work_figures::handle_finished(request_outcome outcome, duration took) noexc
 }
 
 std::uint64_t work_figures::queued_count() const noexcept {
-  // In this order, the messages that pass between the two sums cannot look like a backlog.
+  // Read `entered` first, so that messages handled between the two reads do not look like a backlog.
   const std::uint64_t entered = counters_.total(entered_index);
   return entered - std::min(entered, counters_.total(left_index));
 }
@@ -67,7 +67,7 @@ std::pair<std::size_t, Figures*> figure_table<Figures>::index::find(std::string_
 template <typename Figures>
 Figures& figure_table<Figures>::of(work_kind kind, std::string_view name) {
   index& by_name = indexes_.at(static_cast<std::size_t>(kind));
-  Figures* const others = by_name.others.load();  // if it is set now, the search sees all names
+  Figures* const others = by_name.others.load();  // read first: once it is set, the index is complete
   if (Figures* const found = by_name.find(name).second) return *found;
   if (others != nullptr) return *others;
   return figures_.with([&](auto& by_kind) -> Figures& {

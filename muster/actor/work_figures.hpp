@@ -44,21 +44,21 @@ struct work_figures {
   void handle_left() noexcept { counters_.increment(left_index); }
   void handle_begun(duration waited) noexcept;
   void handle_finished(request_outcome outcome, duration took) noexcept;
-  /// For a message that no handler has seen.
+  /// Counts a message that was rejected before it reached a handler.
   void count(request_outcome outcome) noexcept { counters_.increment(static_cast<std::size_t>(outcome)); }
 
   /// The argument is an index into `request_outcome_names`.
   [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
   [[nodiscard]] time_histogram wait_time() const noexcept { return histogram_at(wait_index); }
   [[nodiscard]] time_histogram handler_time() const noexcept { return histogram_at(handler_index); }
-  /// The messages in mailboxes.
+  /// The number of messages that are waiting in mailboxes.
   [[nodiscard]] std::uint64_t queued_count() const noexcept;
 
   work_kind kind{};
   std::string_view name;
 
  private:
-  // The outcomes come first. Each histogram has its sum, and then its buckets.
+  // The layout of `counters_`: the outcomes, `entered`, `left`, and two histograms, each as its sum and its buckets.
   static constexpr std::size_t histogram_size = 1 + time_histogram::bucket_count;
   static constexpr std::size_t entered_index = request_outcome_names.size();
   static constexpr std::size_t left_index = entered_index + 1;
@@ -74,7 +74,7 @@ struct work_figures {
 enum class ask_outcome : std::uint8_t { answered, error, no_actor, refused, timed_out, unavailable };
 inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "error",     "no_actor",
                                                                    "refused",  "timed_out", "unavailable"};
-/// Never `no_actor`, which only a router knows.
+/// Never returns `no_actor`, which only a router can detect.
 [[nodiscard]] ask_outcome outcome_of_ask(const error& cause) noexcept;
 
 /// Counts the outcomes of this node's asks of one service, singleton or kind of entities. Thread-safe.
@@ -90,11 +90,13 @@ struct ask_figures {
   thread_counters<ask_outcome_names.size()> counters_;
 };
 
-/// All figures of one type in an actor system. None is ever removed, so their number is bounded. Thread-safe.
+/// An actor system's metrics of one type, by kind and name. Entries are never removed, so `names_max` limits their
+/// number. Thread-safe.
 template <typename Figures>
 class figure_table {
  public:
-  /// A program may make a key for each customer. Beyond this many names of one kind, all share `other_names`.
+  /// Limits the cardinality, because a program may create a key per customer. Further names of a kind are all counted
+  /// under `other_names`.
   static constexpr std::size_t names_max = 200;
   static constexpr std::string_view other_names = "(other)";
 
@@ -112,7 +114,7 @@ class figure_table {
     [[nodiscard]] std::pair<std::size_t, Figures*> find(std::string_view name) const noexcept;
 
     std::array<std::atomic<Figures*>, std::bit_ceil(names_max + 2)> places{};
-    std::atomic<Figures*> others{nullptr};  ///< set when no further name fits
+    std::atomic<Figures*> others{nullptr};  ///< the entry for `other_names`; set once `names_max` is exceeded
   };
 
   guarded<std::map<work_kind, figures_by_name>> figures_;

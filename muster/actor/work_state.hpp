@@ -38,7 +38,7 @@ class work_state {
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept {
     return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));
   }
-  /// Calls `then` in place of a waiter, at once if the work is done. Until then the work counts as one of the
+  /// Calls `then` when the work is done, or immediately if it already is. Until then the work counts as one of the
   /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
   static void when_done(std::shared_ptr<work_state> work, task then);
   /// Wakes the waiters, unless a stop or restart has destroyed them.
@@ -68,7 +68,7 @@ template <typename T>
 struct typed_work_state : work_state {
   using work_state::work_state;
 
-  /// Afterwards `check_readable` throws, so that no copy of the `awaitable` reads a value that was moved from.
+  /// Moves the outcome out. Afterwards `check_readable` throws, so no copy of the `awaitable` reads a moved-from value.
   [[nodiscard]] result<T> take_outcome() {
     is_taken = true;
     return *std::move(outcome);
@@ -77,7 +77,7 @@ struct typed_work_state : work_state {
   std::optional<result<T>> outcome;
 };
 
-/// An envelope for the owner, which calls `handle_done`.
+/// Returns a signal that calls `handle_done` in a turn of the owner.
 [[nodiscard]] std::unique_ptr<envelope> done_signal(std::shared_ptr<work_state> state);
 
 }  // namespace muster::actor_kernel

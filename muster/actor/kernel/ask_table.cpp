@@ -30,7 +30,7 @@ struct alignas(cache_line_bytes) ask_table::shard {
   bool is_closed{false};
 };
 
-/// The target of a timer must be an endpoint. This one takes no message.
+/// Receives a shard's timer. It is an endpoint only because timers require one, and accepts no messages.
 class ask_table::alarm final : public stopped_target {
  public:
   explicit alarm(ask_table& owner) : stopped_target{owner.kernel_.shared_from_this(), {}}, owner_{owner} {}
@@ -62,7 +62,7 @@ bool ask_table::add(pending_ask& ask) {
   const timer_key& key = ask.timer();
   return shard_of(key.number).with([&](shard& locked) {
     if (locked.is_closed) return false;
-    // Numbers and timeouts usually arrive in order. The hints spare them the search.
+    // Numbers and timeouts usually arrive in order, so the hints avoid a search.
     locked.asks.emplace_hint(locked.asks.end(), key.number, open_ask{&ask});
     locked.timeouts.emplace_hint(locked.timeouts.end(), key);
     if (key < locked.alarm_key) set_alarm(locked, key);
@@ -127,8 +127,8 @@ std::vector<ask_table::ask_ptr> ask_table::find_all(const std::function<bool(con
 
 bool ask_table::hold_until_ended(const std::shared_ptr<void>& token) { return hold_from(/*first_shard=*/0, token); }
 
-// It keeps each lock until it has seen all shards. Otherwise it could miss both an ask that ends, and the retry that
-// the ask has started in another shard.
+// Recurses in order to hold all shards' locks at once. Otherwise an ask could end and start a retry in a shard that was
+// already visited, and both would be missed.
 bool ask_table::hold_from(std::size_t first_shard, const std::shared_ptr<void>& token) {
   if (first_shard == shard_count) return false;
   return (*shards_)[first_shard].with([&](shard& locked) {

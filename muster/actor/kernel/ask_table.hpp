@@ -14,8 +14,8 @@ namespace muster::actor_kernel {
 /// The open asks of an actor system, and their timeouts. Thread-safe.
 ///
 /// The table has `shard_count` shards with a lock each. All asks of one actor are in the same shard, and an ask's
-/// number names its shard. A shard has a single timer, which it does not postpone. So an ask that is answered in time
-/// takes only the lock of its shard. See docs/internals/adr/0055.
+/// number determines its shard. A shard has a single timer, which is left running when an ask ends. So an ask that is
+/// answered in time takes only the lock of its shard. See docs/internals/adr/0055.
 class ask_table {
  public:
   using ask_ptr = boost::intrusive_ptr<pending_ask>;
@@ -26,9 +26,9 @@ class ask_table {
   ask_table& operator=(const ask_table&) = delete;
   ~ask_table();
 
-  /// The number for a new ask of this actor, or of a thread if it is null. Later asks have higher numbers.
+  /// Returns the number for a new ask. `asker` is null outside an actor. Later asks have higher numbers.
   [[nodiscard]] std::uint64_t next_number(const cell* asker) noexcept;
-  /// The ask gets `handle_timer` when its time is up. Returns false after `close`.
+  /// Adds the ask, and calls its `handle_timer` at the timeout. Returns false after `close`.
   [[nodiscard]] bool add(pending_ask& ask);
   void remove(const pending_ask& ask);
   /// Removes all asks and returns them, oldest first.

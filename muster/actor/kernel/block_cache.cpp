@@ -2,7 +2,7 @@
 
 #include <span>
 
-// It exists if the program has AddressSanitizer, even if this library was built without.
+// This symbol is defined if the program uses AddressSanitizer, even if this library was built without it.
 extern "C" [[gnu::weak]] void __asan_init();  // NOLINT(bugprone-reserved-identifier, readability-identifier-naming)
 
 namespace muster::actor_kernel {
@@ -13,7 +13,7 @@ thread_local block_cache* this_threads_cache{nullptr};
 }  // namespace
 
 block_cache::block_cache() noexcept {
-  // AddressSanitizer must see each block's end, or it misses a later use.
+  // Disable the cache under AddressSanitizer, which must see each deallocation to detect a use after free.
   if (&__asan_init == nullptr) this_threads_cache = this;
 }
 

@@ -16,7 +16,7 @@ class block_cache {
   block_cache& operator=(const block_cache&) = delete;
   ~block_cache();
 
-  /// The size must be a multiple of a pointer's.
+  /// `bytes` must be a multiple of `sizeof(void*)`.
   [[nodiscard]] static void* allocate(std::size_t bytes);
   static void deallocate(void* block, std::size_t bytes) noexcept;
 
@@ -25,7 +25,7 @@ class block_cache {
     std::size_t count{0};
     std::array<void*, 7> blocks{};
   };
-  /// Null if this thread keeps no such blocks.
+  /// Returns the free list for this size, or null if this thread has no cache or the size is too large.
   [[nodiscard]] static shelf* shelf_for(std::size_t bytes) noexcept;
 
   std::array<shelf, 64> shelves_{};

@@ -9,8 +9,9 @@ namespace muster::actor_kernel {
 
 class coroutine_set;
 
-/// The envelopes that an actor has taken from its mailbox and not handled yet, oldest first. Those that it has *held*
-/// wait for the next instance, and are older than the rest. `coroutines` may be null. Only the actor's turns use it.
+/// The envelopes that an actor has taken from its mailbox and not handled yet, oldest first. *Held* envelopes wait for
+/// the next instance, and are older than the rest. The `coroutines` arguments may be null. Only the actor's turns use
+/// the inbox.
 class inbox {
  public:
   inbox() = default;
@@ -32,7 +33,7 @@ class inbox {
   /// Closes the mailbox, unless it or the inbox has an envelope that `outlives_instance`. Returns whether it has
   /// closed.
   [[nodiscard]] bool try_close(mailbox& source) noexcept;
-  /// Closes the mailbox, and holds all envelopes.
+  /// Closes the mailbox, and moves all envelopes to the held list; see `take_held`.
   void close(mailbox& source);
 
  private:

@@ -22,9 +22,9 @@ namespace muster::actor_kernel {
 
 class coroutine_set;
 
-/// Owns the object of the user's class, with its timers, watches, children and coroutines. Each of these has the
-/// *generation* of the object that has started it, so those of a retired object end apart from its successor's. Only
-/// the actor's turns use it, unless a comment says otherwise.
+/// Owns the object of the user's class, with its timers, watches, children and coroutines. Each of these records the
+/// *generation* of the object that started it, so a retired object can be cleaned up without affecting its successor.
+/// Only the actor's turns use this class, unless a comment says otherwise.
 class instance {
  public:
   using object_ptr = std::unique_ptr<void, void (*)(void*)>;
@@ -41,19 +41,19 @@ class instance {
   std::size_t clean_up(std::optional<std::uint64_t> retired = {}) noexcept;
   /// Cleans up, and destroys the object.
   void end() noexcept;
-  /// The object gets no more messages, and ends with its last coroutine.
+  /// Retires the object: it gets no more messages, and is destroyed when its last coroutine ends.
   void retire();
   void end_idle_retired() noexcept;
   /// Advances the generation before the next object is created.
   void next_generation() noexcept { generation_.store(generation() + 1, std::memory_order_relaxed); }
   /// The generation of the newest object. Any thread may call it.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_.load(std::memory_order_relaxed); }
-  /// False if that object has ended, so that the answers meant for it are dropped.
+  /// True while the object of that generation is alive. Answers for any other generation are dropped.
   [[nodiscard]] bool has_generation(std::uint64_t wanted) const noexcept;
-  /// Makes `origin` the current work. Returns false if its object has ended.
+  /// Restores `origin` as the current work context. Returns false if the object of its generation no longer exists.
   [[nodiscard]] bool try_continue(const work_context& origin) noexcept;
 
-  // --- what it has started ---
+  // --- the object's timers, watches, children and coroutines ---
 
   /// A timer with a zero `period` fires once.
   timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
@@ -85,7 +85,7 @@ class instance {
   object_ptr object_{nullptr, nullptr};
   std::atomic<std::uint64_t> generation_{0};
   std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none
-  std::atomic<coroutine_set*> coroutines_{nullptr};  // lies in `activities_`
+  std::atomic<coroutine_set*> coroutines_{nullptr};  // owned by `activities_`
   cell_list children_;
   const std::uint32_t coroutines_max_;
 };

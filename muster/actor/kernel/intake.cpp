@@ -52,7 +52,7 @@ bool intake::try_take(const request_ptr& request) {
     admission_.handle_missed(*request);
     owner_.work().finish_run(request_outcome::expired);
     record_refusal(owner_, request_outcome::expired);
-    // Only an ask of this node withdraws its request, and it has noted the type.
+    // `handled_type` is not null: only a local ask can withdraw its request, and such an ask sets the type.
     owner_.shared_kernel()->dead_letter_sink().publish(refs::any(&owner_), *request->handled_type,
                                                        dead_letter_reason::expired);
     return false;
@@ -63,7 +63,7 @@ bool intake::try_take(const request_ptr& request) {
 }
 
 bool intake::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
-  // A node of 0.4.0 sends no record, but the time is also in the call.
+  // Nodes of release 0.4.0 send no `request_record`, so create one from the time in the call.
   if (!owner_.work().request) owner_.work().request = new request_record{/*ask_number=*/0, time, /*ask_depth=*/0};
   const auto refusal = admission_.judge(*owner_.work().request, type, owner_.executor());
   if (!refusal) return true;

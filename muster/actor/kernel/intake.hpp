@@ -33,17 +33,18 @@ class intake {
   [[nodiscard]] const actor_meter& meter() const noexcept { return meter_; }
   [[nodiscard]] std::uint32_t queued_calls() const noexcept { return admission_.queued_count(); }
 
-  /// Takes a place in the mailbox, and returns false if that was full. `refuse_full` gives the place back.
+  /// Reserves a place in the mailbox. Returns false if it is full; `refuse_full` then undoes the reservation.
   [[nodiscard]] bool take_place() noexcept {
     return capacity_ == 0 || queued_count_.fetch_add(1, std::memory_order_relaxed) < capacity_;
   }
-  /// Returns false, and gives the place back, if the request would probably expire in the mailbox.
+  /// If the request would probably expire in the mailbox, undoes the reservation and returns false.
   [[nodiscard]] bool try_enter(request_record& request);
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
   /// Fails the request's ask, and returns `accepted` so that the sender does not report the failure again.
   tell_outcome refuse_overloaded(const envelope& item);
-  /// A message leaves the mailbox. Then call `try_begin` or `reject_leftover`, unless it goes to another actor.
+  /// Call this when a message leaves the mailbox. Then call `try_begin` or `reject_leftover`, unless the message is
+  /// forwarded to another actor.
   void handle_left(envelope& item) noexcept {
     if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
     if (item.request) admission_.handle_left(*item.request);
@@ -54,14 +55,14 @@ class intake {
   // --- from the actor's turns ---
 
   void handle_decoded(const request_record& request) noexcept { admission_.handle_decoded(request); }
-  /// Makes the message the current work, unless its caller has withdrawn it.
+  /// Sets up the work context for the message. Returns false if the asker has timed out and withdrawn it.
   [[nodiscard]] bool try_begin(envelope& item) {
     return (!item.request && !item.trace && meter_.shared() == nullptr) || try_begin_observed(item);
   }
   /// Returns false for a call that has expired or probably would, and makes it a dead letter.
   [[nodiscard]] bool admit_call(const request_time& time, const message_type& type, const any_ref& reply_to);
   void handle_blocking_call();
-  /// Returns the `call_reply::queued_time` of the current request.
+  /// Records the outcome of the current request. Returns the `call_reply::queued_time` for the answer.
   duration handle_answered(request_outcome outcome);
   [[nodiscard]] ask_origin origin_of_asks();
 

@@ -12,13 +12,13 @@ namespace muster::actor_kernel {
 ///        +--- backing_off <---+   +--> retired                    after an exception
 
 enum class life_stage : std::uint8_t {
-  backing_off,  ///< it has no instance, and waits for a timer
-  starting,     ///< it has no instance, and waits until the children of the last one have stopped
+  backing_off,  ///< no instance; waiting for the backoff timer
+  starting,     ///< no instance; waiting for the previous instance's children to stop
   loading,      ///< the constructor, `on_start` or a coroutine of `on_start` runs
   running,
   retired,   ///< the instance gets no more messages, but its coroutines run on; it has no successor yet
-  stop_due,  ///< the current handler is the last
-  stopping,  ///< it waits for its children
+  stop_due,  ///< the actor will stop after the current handler
+  stopping,  ///< waiting for the children to stop
 };
 
 /// How urgently others have asked the actor to stop. Only a renewal lowers it.
@@ -30,8 +30,8 @@ enum class last_act : std::uint8_t { none, quit, failed_start };
 enum class life_event : std::uint8_t {
   backoff_ends,
   start,
-  coroutines_end,  ///< none is open
-  // The four answers to an exception:
+  coroutines_end,  ///< the actor has no unfinished coroutine
+  // The four reactions to an exception:
   restart,
   back_off,
   retire,
@@ -47,7 +47,7 @@ struct life_cycle {
   stop_order order{stop_order::none};
   last_act act{last_act::none};
 
-  /// An event that does not fit the stage changes nothing.
+  /// Returns the next state. An event that does not apply to the current stage changes nothing.
   [[nodiscard]] constexpr life_cycle after(life_event event) const noexcept {
     using enum life_stage;
     switch (event) {

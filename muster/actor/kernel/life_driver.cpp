@@ -27,7 +27,7 @@ constexpr message_type stop_operation{"its stop", {}};
 
 void schedule_stall_check(cell& actor, const stop_schedule& times) {
   if (!actor.instance().has_open_coroutines()) return;
-  // Even if the time is over, an ask may soon fail by itself, because its target stops too.
+  // Wait briefly even after `patient_until`: an ask may soon fail anyway, because its target is stopping too.
   const duration delay = std::max(times.patient_until - actor.now(), times.stall_time / 4);
   actor.instance().set_timer(delay, /*period=*/duration{0}, make_signal(lane::overtakes, [times](cell& checked) {
                                instance& current = checked.instance();
@@ -87,7 +87,8 @@ void life_driver::give_up() {
 
 void life_driver::handle_order(stop_order order) {
   instance& current = owner_.instance();
-  // The children get the order `drained` only with the clean-up, because the coroutines may still need them.
+  // Forward only urgent orders. The children get `drained` later, in `clean_up`, because the coroutines may still need
+  // them.
   if (order > std::max(cycle_.order, stop_order::drained)) {
     for (cell* const child : current.children()) child->life().order_stop(order);
   }
@@ -275,10 +276,10 @@ void life_driver::begin_stop() noexcept {
 }
 
 void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
-  if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;  // the program itself has ended them
+  if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;  // the program asked for this stop
   const life_driver* root = this;
   while (root->parent_) root = &root->parent_->life();
-  // Thousands of entities may lose theirs at once, so their region reports the sum.
+  // Thousands of entities may lose their coroutines at once, so their region logs only the total.
   if (root->tenure_) return root->tenure_->count_lost_coroutines(count);
   owner_.write(event{severity::warning, "coroutines_destroyed"}
                    .with("name", owner_.path())
@@ -300,7 +301,7 @@ bool life_driver::try_end() noexcept {
     current.end();  // `on_stop` may have added timers or watches
   }
   if (may_renew() && !owner_.inbox_.try_close(owner_.mailbox_)) {
-    if (cycle_.order != stop_order::none) order_stop(cycle_.order);  // it holds for the next instance too
+    if (cycle_.order != stop_order::none) order_stop(cycle_.order);  // the next instance must stop too
     make_way(life_event::renew);
     return false;
   }

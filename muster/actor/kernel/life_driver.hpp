@@ -14,8 +14,8 @@
 
 namespace muster::actor_kernel {
 
-/// Feeds an actor's `life_cycle`, and carries out its transitions. It runs all code of the user, because an exception
-/// there is one of the events.
+/// Feeds an actor's `life_cycle`, and carries out its transitions. All user code runs through this class, because its
+/// exceptions are life cycle events.
 ///
 /// An actor stops in these steps: destroy the waiting coroutines, stop the children, call `on_stop`, destroy the
 /// instance, turn queued messages into dead letters, free the name, notify the watchers, notify the parent.
@@ -29,8 +29,8 @@ class life_driver {
 
   // --- from any thread ---
 
-  /// Queues the order. `now` takes effect after the current message, and `without_waiting` as soon as the actor would
-  /// have to wait for a coroutine.
+  /// Queues a request to stop. `now` takes effect after the current message, and `without_waiting` as soon as the actor
+  /// would have to wait for a coroutine.
   void order_stop(stop_order order);
   /// After `times.patient_until`, stops the actor if all its coroutines have stalled.
   void stop_when_stalled(const stop_schedule& times);
@@ -41,7 +41,8 @@ class life_driver {
   [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
   [[nodiscard]] cell* parent() const noexcept { return parent_.get(); }
   [[nodiscard]] std::uint64_t parent_generation() const noexcept { return parent_generation_; }
-  /// True if the instance that has spawned this actor, or an ancestor, has been replaced. Its name is then free.
+  /// True if the parent instance that spawned this actor has been replaced, or if the parent is itself superseded.
+  /// Another actor may then take this actor's name.
   [[nodiscard]] bool is_superseded() const noexcept;
 
   // --- from the actor's turns ---
@@ -70,21 +71,21 @@ class life_driver {
   [[nodiscard]] bool has_lost_lease() const;
   [[nodiscard]] bool may_renew() const;
   [[nodiscard]] bool try_wind_up() noexcept;
-  /// Takes the envelope unless it is to be delivered now.
+  /// Holds or discards the envelope and returns true, or returns false if it must be delivered now.
   [[nodiscard]] bool try_set_aside(std::unique_ptr<envelope>& item) noexcept;
   void discard_held() noexcept;
 
   /// Calls `function`, and resumes the coroutines that it has woken. If one of them throws, logs the failure and
-  /// restarts or stops the actor. `operation` says for the log what the actor does; it need not be a message.
+  /// restarts or stops the actor. `operation` names the message or other activity in the log.
   template <typename Function>
   void run_supervised(const message_type& operation, Function&& function) noexcept;
-  /// One attempt of `run_supervised`. Returns true after an exception that the coroutines have survived.
+  /// One attempt of `run_supervised`. Returns true if an exception was thrown but the actor's coroutines keep running.
   template <typename Function>
   [[nodiscard]] bool is_interrupted(const message_type* operation, Function&& function) noexcept;
   void recover(const message_type& operation) noexcept;
   void resume_coroutines(const message_type*& operation);
   void reset_work() noexcept;
-  /// Returns true if the actor's coroutines run on.
+  /// Logs an exception and applies the supervision rules. Returns true if the actor's coroutines keep running.
   [[nodiscard]] bool handle_failure(const message_type& operation, std::string_view cause);
 
   void start() noexcept;
@@ -92,17 +93,17 @@ class life_driver {
   void make_way(life_event event) noexcept;
   void begin_stop() noexcept;
   void report_lost_coroutines(std::size_t count) const noexcept;
-  /// Returns false if the actor is renewed instead.
+  /// Completes the stop. Returns false if a new instance takes over instead; see `tenure::renews`.
   [[nodiscard]] bool try_end() noexcept;
 
   cell& owner_;
   const boost::intrusive_ptr<cell> parent_;
   const std::uint64_t parent_generation_;
-  const std::shared_ptr<const lease> lease_;  // children share their parent's
+  const std::shared_ptr<const lease> lease_;  // children share their parent's lease
   const std::unique_ptr<tenure> tenure_;
   const std::string_view actor_type_;
   life_cycle cycle_;
-  std::atomic<bool> must_stop_now_{false};  // the order `now` is on its way
+  std::atomic<bool> must_stop_now_{false};  // set before `stop_order::now` is queued, to act sooner
   supervisor supervisor_;
   timer_key backoff_timer_{};
 };

@@ -7,7 +7,7 @@
 
 namespace muster::actor_kernel {
 
-/// Whether a signal passes the envelopes that wait for the actor's coroutines.
+/// Whether a signal overtakes the envelopes that are held back for the actor's coroutines.
 enum class lane : bool { in_order, overtakes };
 
 /// A signal that calls `function(cell&)` in the actor's turn.
