@@ -102,7 +102,7 @@ template <typename T, std::size_t... Indices>
 
 }  // namespace containers_detail
 
-/// True if the type shows that its items are not its whole value.
+/// True if T has detectable state besides its items, which would be lost in transit.
 template <fillable_container T>
 [[nodiscard]] consteval bool holds_more_than_items() {
   if constexpr (containers_detail::extends_library_container<T>) {

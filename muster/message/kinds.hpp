@@ -47,7 +47,7 @@ enum class kind : std::uint8_t {
   proxy,  ///< an Ice proxy
   graph,  ///< a Slice class instance, or a Slice struct with a member that only Ice can write
   aggregate,
-  lossy,  ///< looks like a number or a container, but would arrive changed, so it needs a codec
+  lossy,  ///< looks like a number or a container, but would lose data without a codec
 };
 
 template <typename T, template <typename...> typename Template>
@@ -189,8 +189,8 @@ template <encoding Encoding, typename T>
 
 /// How well a type can be serialised, from worst to best. A composite type is as good as its worst part.
 enum class support : std::uint8_t {
-  none,   ///< a `cluster_key` for it does not compile
-  lossy,  ///< it would arrive changed; its key compiles with a warning, and works only within one node
+  none,   ///< a `cluster_key` for the type does not compile
+  lossy,  ///< would lose data; its key compiles with a warning, and works only within one node
   full,
 };
 

@@ -53,14 +53,14 @@ template <typename T, typename Initializer, std::size_t Count = 0>
 template <typename T>
 using initializer_of = std::conditional_t<std::copy_constructible<T>, any_lvalue, any_rvalue>;
 
-/// Whether T accepts `{}` between these two runs of initialisers.
+/// True if T can be initialised with the `Before` initialisers, then `{}`, then the `After` initialisers.
 template <typename T, std::size_t... Before, std::size_t... After>
 [[nodiscard]] consteval bool accepts_braces(std::index_sequence<Before...>, std::index_sequence<After...>) {
   return requires { T{initializer_of<T>{Before}..., {}, initializer_of<T>{After}...}; };
 }
 
-/// `count` takes each element of a C array for a member. But `{}` initialises a whole array, so fewer initialisers fit
-/// behind it than `count` has promised.
+/// Detects C arrays, for which `count` is wrong because it counts each element as a member. `{}` initialises a whole
+/// array, so fewer initialisers fit after it than `count` predicts.
 template <typename T, std::size_t... Indices>
 [[nodiscard]] consteval bool is_count_right(std::index_sequence<Indices...>) {
   using std::make_index_sequence;

@@ -20,7 +20,7 @@ void reader::remember_position() {
 void reader::set_failed(std::string_view cause) noexcept {
   rest_ = {};
   if (failed_) return;
-  if (position_ != nullptr) failure_.clear();  // a remembered exception has been caught
+  if (position_ != nullptr) failure_.clear();  // discards the position of an exception that was caught
   remember_position();
   failure_ += cause.substr(0, cause_bytes_max);
   failed_ = true;

@@ -67,7 +67,7 @@ class reader {
     byte_view bytes_after_block_;
   };
 
-  /// While this object lives, the reader is inside a composite value. A failure then reports in which part it happened.
+  /// Tracks the reader's position inside a composite value, so that a failure can name the part in which it happened.
   class position {
    public:
     /// `part` is a string literal, such as "member".
@@ -115,7 +115,7 @@ class reader {
   const actor_system* const system_;
   const ice_streams* const streams_;
   std::size_t depth_{0};               ///< the number of nested `block`s that are being read
-  const position* position_{nullptr};  ///< the innermost one
+  const position* position_{nullptr};  ///< the innermost position, or null
   bool failed_{false};
   std::string failure_;
 };

@@ -50,8 +50,8 @@ template <typename M>
   return actor_kernel::refs::typed<M>(target, &remote_actor<M>::template accept<M>);
 }
 
-/// While it exists, the refs that this thread encodes do not count as sent; they are added to `refs`. If the bytes do
-/// go to another node, call `handle_ref_sent` for each.
+/// While this scope exists, the refs that this thread encodes are collected in `refs` instead of being marked as sent.
+/// If the bytes later go to another node, call `handle_ref_sent` on each.
 class unsent_refs_scope {
  public:
   explicit unsent_refs_scope(std::vector<actor_kernel::endpoint_ptr>& refs) noexcept;

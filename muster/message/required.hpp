@@ -56,7 +56,7 @@ constexpr void check_members() {
   (std::make_index_sequence<member_count<T>>{});
 }
 
-/// A variant may also have alternatives that never leave the process, such as the messages of the asker's timers.
+/// For a variant, one named alternative is enough. The others may be local, such as the asker's timer messages.
 template <typename Reply>
 inline constexpr bool has_named_answer = named_message<Reply>;
 template <typename... Alternatives>

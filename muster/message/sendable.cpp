@@ -24,7 +24,7 @@ void message::write_request_time(writer& into, const actor_kernel::request_time&
 
 actor_kernel::request_time message::read_request_time(reader& from) {
   const instant arrival = actor_kernel::decoding_scope::arrival();
-  if (from.at_end() || arrival == instant_never) return {};  // releases before 0.4.0 send none
+  if (from.at_end() || arrival == instant_never) return {};  // releases before 0.4.0 send no timeout
   return {arrival, actor_kernel::deadline_after(arrival, read<duration>(from))};
 }
 

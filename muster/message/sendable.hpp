@@ -22,7 +22,7 @@ void write_queued_time(writer& into, duration time);
 [[nodiscard]] duration read_queued_time(reader& from);
 }  // namespace message
 
-/// A call is its request, the ref for the reply, and the time for which its caller waits.
+/// Encodes a call as its request, its `reply_to`, and its timeout.
 template <message::serialisable Request>
 struct codec<actor_kernel::call<Request>> {
   using call = actor_kernel::call<Request>;
@@ -37,8 +37,7 @@ struct codec<actor_kernel::call<Request>> {
   }
 };
 
-/// A reply is its value, or nothing if that is `void`. The time for which its request has waited follows, unless it is
-/// negligible.
+/// Encodes a reply as its value (nothing for `void`), followed by `queued_time` unless that is negligible.
 template <typename Request>
 requires std::is_void_v<typename Request::reply> || message::serialisable<typename Request::reply>
 struct codec<actor_kernel::call_reply<Request>> {

@@ -6,7 +6,7 @@ namespace muster::message {
 
 void shape_writer::add_block(describer content) {
   if (std::ranges::find(open_blocks, content) != open_blocks.end()) {
-    text += "{?}";  // the type contains itself, and is compared where it began
+    text += "{?}";  // a recursive type; only its outermost occurrence is described
     return;
   }
   open_blocks.push_back(content);

@@ -9,7 +9,7 @@
 #include "muster/cluster/shape.hpp"
 #include "muster/message/kinds.hpp"
 
-/// Describes types as shapes (cluster/shape.hpp). Types with the same bytes have the same shape.
+/// Describes types as shapes (cluster/shape.hpp). Types with the same encoding have the same shape.
 namespace muster::message {
 
 struct shape_writer {
@@ -21,7 +21,8 @@ struct shape_writer {
   void add_block(describer content);
 };
 
-/// Specialise it as a `std::tuple` of what a `codec` of this library writes. The bytes of other codecs are unknown.
+/// For a `codec` of this library, specialise this as a `std::tuple` of the types that it writes. The shape of any other
+/// codec's output is unknown.
 template <typename T>
 struct written_by_codec : std::type_identity<void> {};
 
@@ -43,7 +44,7 @@ void describe_members(shape_writer& out, std::index_sequence<Indices...> /*membe
   (describe<encoding::message, member_type<Indices, T>>(out), ...);
 }
 
-/// The content of a block.
+/// Describes the content of T's length-prefixed block.
 template <typename T>
 void describe_content(shape_writer& out) {
   if constexpr (kind_of<T>() == kind::aggregate) {

@@ -1,4 +1,5 @@
-// The part of `dispatcher` that moves the messages which an actor has left. See docs/internals/protocols/placement.md.
+// The part of `dispatcher` that forwards the messages which an actor left unhandled in a handoff. See
+// docs/internals/protocols/placement.md.
 
 #include <utility>
 
@@ -37,13 +38,13 @@ bool dispatcher::handle_ended(const actor_ended& notice) {
 
 void dispatcher::send_backlogs(state& locked, message_queue& finished) const {
   if (locked.backlogs.empty()) return;
-  std::size_t budget = 8192;  // senders wait for the lock meanwhile, and the next flush comes within 10 ms
+  std::size_t budget = 8192;  // limits how long senders wait for the lock; the next flush comes within 10 ms
   const auto cluster_route = setup_.kernel->route();
   const instant now = setup_.kernel->executor().now();
   for (auto& [key, left] : locked.backlogs) {
     const actor_node* const owner = locked.table.remote_owner(left.to->slot());
     if (owner == nullptr || cluster_route == nullptr || !locked.table.is_leaving(left.to->hashed_key())) continue;
-    // No message goes to this path, so it has room as long as the link has some to spare for other senders.
+    // No message is ever sent to this path, so `has_room` for it shows only whether the link has spare capacity.
     const actor_address link_to_owner{*owner, setup_.path + '/', any_incarnation};
     for (; !left.messages.empty() && budget > 0 && cluster_route->has_room(link_to_owner); --budget) {
       waiting_message& first = left.messages.front();

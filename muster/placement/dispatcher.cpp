@@ -98,8 +98,8 @@ bool dispatcher::has_room(const key_endpoint& to) const {
   return state_.with([&](const state& locked) {
     if (!can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
     if (const auto queue = locked.waiting.find(to.key()); queue != locked.waiting.end()) {
-      // Messages wait for a reason that more messages would not remove, so the sender should pause. But guests may keep
-      // a queue filled for ever, so this node's own senders get a share of that.
+      // Messages are already waiting, so the sender should pause. But guests can keep a queue non-empty forever. In
+      // that case, give local senders a share of the queue's limits, so that they do not starve.
       constexpr std::size_t share_divisor = 8;
       return queue->second.front().item->is_from_guest() && locked.is_paced(to) &&
              locked.waiting_count <= setup_.options.waiting_max / share_divisor &&
@@ -178,7 +178,8 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
     add_to_backlog(locked, to, std::move(item), std::move(encoded));
     return tell_outcome::accepted;
   }
-  // Unless its slot is open here again, another node sends to a kept key only what the key's actor needs.
+  // Another node forwards a message for a kept key only if the key's actor needs it. The exception is a slot that has
+  // reopened here.
   const bool is_needed_here =
       host && host->node == nullptr && !is_local && item->is_forwarded() && locked.table.is_leaving(to.hashed_key());
   if (!locked.waiting.contains(to.key())) {
@@ -202,7 +203,7 @@ tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_m
   const instant deadline =
       actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
   const std::uint64_t sender = item->is_forwarded() ? other_nodes : actor_kernel::cell::running_here().value();
-  // A singleton's messages wait because it does not run, perhaps because it cannot start here.
+  // Do not tie a singleton's message to this node: it may be waiting because the singleton cannot start here.
   const bool was_local = host ? is_needed_here : is_local && setup_.kind == layout::entities;
   const auto queue = locked.waiting.try_emplace(std::string{to.key()}).first;
   queue->second.push_back(
@@ -435,7 +436,7 @@ kept_keys dispatcher::review_kept(const slot_set& stopping, std::size_t count_ma
   return state_.with([&](state& locked) {
     const slot_set listed = locked.table.own_kept_slots() & ~stopping;
     std::vector<kept_key> keys;
-    // Asks may be on their way to an actor that has served some. So its key stays for one more list.
+    // If an actor was serving asks, more may be in flight. So keep its key in the list for one more round.
     for (const kept_key& key : locked.table.own_kept()) {
       if (key.needed_depth != 0 && listed[slot_of(key.hash)]) keys.push_back({key.hash});
     }

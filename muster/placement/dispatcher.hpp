@@ -31,20 +31,20 @@ namespace muster::placement {
 /// A *region* manages the singleton, or the kind of entities, on this node. Its `region_actor` tells the dispatcher
 /// which slots are local and which nodes own the others.
 ///
-/// The messages for a `kept_key` wait too, except for the asks that its actor needs. Such an ask takes the earlier
-/// messages of its sender along, and passes those of all others. The messages that the actor has left are its
-/// *backlog*. That goes to the next owner while the key is kept, and comes before all messages that have waited
-/// (backlogs.cpp).
+/// The messages for a `kept_key` wait too, except for the asks that its actor needs to finish its work. Such an ask
+/// overtakes other senders' messages, but its own sender's earlier messages are delivered first. The messages that the
+/// actor leaves unhandled are its *backlog*. The backlog is sent to the next owner while the key is still kept, and is
+/// delivered before all waiting messages (backlogs.cpp).
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
 class dispatcher final : public actor_kernel::mount, public std::enable_shared_from_this<dispatcher> {
  public:
-  /// The requests that a node refuses while it leaves and knows no other host.
+  /// Which requests this node rejects while it is leaving the cluster and knows no other host.
   enum class refusal : std::uint8_t {
     none,
-    outsiders,   ///< those from outside any actor, so that the actors can come to rest
-    unroutable,  ///< also those that would wait for a host
+    outsiders,   ///< requests from outside any actor, so that the actors can become idle
+    unroutable,  ///< also requests that would have to wait for a host
   };
 
   explicit dispatcher(region_setup fixed_setup) : setup_{std::move(fixed_setup)} {}
@@ -58,7 +58,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Routes a type-erased message. If a local actor or the queue takes the message, `item` becomes null. If the message
   /// is refused, or its bytes are sent to another node at once, the caller still owns `item`.
   [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, erased_message_ptr& item);
-  /// Returns false unless the message has gone to the node that owns the key's slot.
+  /// The fast path for remote keys. Returns true if the message was sent to the node that owns the key's slot.
   [[nodiscard]] bool try_send_away(std::string_view key, erased_message& item);
   /// Gives the message to the key's local actor, which owns it if the outcome is `accepted`. Returns nullopt if it must
   /// go through `send`.
@@ -67,7 +67,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
-  /// This node's open asks whose requests have left the queue, and whose keys match. `matches` runs under the lock.
+  /// Returns the numbers of this node's open asks whose requests have left the queue and whose keys satisfy `matches`.
+  /// `matches` runs under the lock.
   [[nodiscard]] std::vector<std::uint64_t> sent_asks(
       const std::function<bool(const route_table&, key_hash)>& matches) const;
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
@@ -77,19 +78,20 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   // --- for the messages of guests (guest_queues.cpp) ---
 
-  /// Destroys the mark when the messages that wait for this key now have left the queue.
+  /// Holds `mark` until the messages that are now waiting for this key have left the queue, and then destroys it.
   void queue_mark(std::string_view key, std::unique_ptr<actor_kernel::envelope> mark);
-  /// Like `flush`, for the guests' messages at the front of one key's queue. Unlike others, they run no user code.
+  /// Like `flush`, but only for the guests' messages at the front of one key's queue. They are already encoded, so no
+  /// user code runs.
   void flush_key(std::string_view key);
-  /// Normally the messages of guests wait here until their actor has room, so that no guest can flood another node.
+  /// Turns backpressure for guests on (the default) or off. With it, their messages wait here until the remote actor
+  /// has room, so that a guest cannot flood another node.
   void set_paces_guests(bool paces_guests);
   /// Forwards the messages of these guests without waiting for room. Returns those guests that have no message left
   /// here.
   [[nodiscard]] std::set<actor_node> release_guests(const std::set<actor_node>& guests);
   /// Whether a guest's message has arrived since the last call.
   bool take_guest_traffic() noexcept { return has_guest_traffic_.exchange(false); }
-  /// On a guest: the slots for which a message that is no request has left since the last call. The first call starts
-  /// the recording.
+  /// On a guest: returns the slots to which a tell was sent since the last call. The first call starts the recording.
   slot_set take_told_slots();
 
   // --- from the region's actor only ---
@@ -103,11 +105,12 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void set_refusal(refusal wanted);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
-  /// Makes a new list of the kept keys: those of the earlier list that are still needed, and the running ones of as
-  /// many `stopping` slots as `count_max` allows. From now on no other actor leaves in those slots.
+  /// Rebuilds the list of kept keys. It has the earlier keys that are still needed, and the keys of the running actors
+  /// in as many `stopping` slots as `count_max` allows. Afterwards only the listed keys of those slots count as
+  /// leaving.
   [[nodiscard]] kept_keys review_kept(const slot_set& stopping, std::size_t count_max);
   void stop_stalled(const actor_kernel::stop_schedule& times);
-  /// True if the singleton belongs on this node, and does not run here or on a node that still keeps it.
+  /// True if the singleton should start here: its slot is local, and it runs neither here nor on its previous host.
   [[nodiscard]] bool lacks_singleton() const;
   /// Returns the new actor, or null if the singleton may not run on this node.
   [[nodiscard]] any_ref start_singleton();
@@ -125,10 +128,10 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     erased_message_ptr item;
     bytes encoded;  ///< `item` as bytes, for another node; its size counts towards `waiting_bytes`
     instant deadline;
-    std::uint64_t sender{0};                      ///< an actor, or `other_nodes`; 0 for all threads
-    bool was_local{false};                        ///< it was meant for this node's actor when it was queued
-    std::optional<dead_letter_reason> failure{};  ///< set if it has left the queue without being sent
-    bool is_exempt{false};  ///< from the limits: it is of a backlog, or its guest's quota counts it
+    std::uint64_t sender{0};  ///< the sending actor's incarnation, `other_nodes`, or 0 outside any actor
+    bool was_local{false};    ///< the message was meant for a local actor when it was queued
+    std::optional<dead_letter_reason> failure{};  ///< set if the message left the queue without being sent
+    bool is_exempt{false};  ///< exempt from the queue's limits: part of a backlog, or under a guest's quota
     std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};  ///< see `queue_mark`
   };
   using message_queue = std::list<waiting_message>;
@@ -143,7 +146,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   struct state {
     route_table table;
-    actor_address recipient;               ///< of the latest message to another node; reusing it saves allocations
+    actor_address recipient;               ///< reused for each message to another node, to save allocations
     std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
     std::map<std::string, message_queue, std::less<>> waiting;
     /// The backlogs that this node is sending or receiving. An empty backlog means that the key's actor must not start
@@ -163,7 +166,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     [[nodiscard]] bool is_direct(const key_endpoint& to) const;
     /// True if requests for the key are refused because no actor will take them before this node has left.
     [[nodiscard]] bool is_hopeless(const key_endpoint& to) const;
-    /// True if a guest's message for the key needs only the credit of another node.
+    /// True if only backpressure from the owning node can delay a guest's message for the key.
     [[nodiscard]] bool is_paced(const key_endpoint& to) const;
   };
 
@@ -173,7 +176,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] actor_kernel::tell_outcome send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item,
                                                          bytes& encoded, message_queue& finished) const;
 
-  // These return nullopt if the message has to wait.
+  // The outcome of an attempt to send, or nullopt if the message has to wait.
   using attempt = std::optional<actor_kernel::tell_outcome>;
   [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                        local_actors::tenure stay);
@@ -186,7 +189,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] attempt try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
                                  byte_view encoded) const;
 
-  /// Returns false if the first message must go on waiting.
+  /// Sends or expires the first message of `queue`. Returns false if it must keep waiting.
   [[nodiscard]] bool try_finish_first(state& locked, message_queue& queue, message_queue& finished) const;
   /// Sends or expires the messages of `queue` that need not wait any more. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
@@ -199,19 +202,19 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // In backlogs.cpp.
   static void add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded);
   void send_backlogs(state& locked, message_queue& finished) const;
-  /// Moves each backlog that goes no further to the front of its key's waiting messages.
+  /// Moves each backlog that is no longer being transferred to the front of its key's waiting messages.
   void settle_backlogs(state& locked) const;
-  /// Adds the keys with messages that this node has yet to send.
+  /// Appends to `keys` each key in `slots` whose backlog this node has yet to send.
   static void list_backlogs(const state& locked, const slot_set& slots, std::vector<kept_key>& keys);
 
-  /// Call it without the lock.
+  /// Turns the failed messages in `finished` into dead letters. Call it without the lock.
   void reject_refused(const message_queue& finished) const;
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;
   /// A lock-free hint for each slot. It saves one lock acquisition when a message goes to another node.
   std::array<std::atomic<bool>, slots_max> may_be_local_{};
-  std::atomic<bool> has_guest_traffic_{true};  // while this is true, no sender's name is examined
+  std::atomic<bool> has_guest_traffic_{true};  // while true, `try_deliver` skips its check for guests
 };
 
 }  // namespace muster::placement

@@ -5,7 +5,7 @@
 namespace muster::placement {
 
 bytes erased_message::to_bytes() {
-  constexpr std::size_t small_message_bytes = 128;  // these need one allocation
+  constexpr std::size_t small_message_bytes = 128;  // messages up to this size need only one allocation
   byte_writer into;
   into.reserve(small_message_bytes);
   write(into);

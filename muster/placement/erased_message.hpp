@@ -25,7 +25,7 @@ class erased_message : public actor_kernel::envelope {
 
   /// False if the message can go only to an actor of this node.
   [[nodiscard]] virtual bool is_sendable() const noexcept { return true; }
-  /// Call `handle_sent` if the bytes then go to another node.
+  /// Encodes the message. Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
   /// The node that sent the message, or null for a local message.
@@ -33,14 +33,14 @@ class erased_message : public actor_kernel::envelope {
   [[nodiscard]] bool is_from_guest() const noexcept {
     return sender() != nullptr && cluster::is_guest_name(sender()->name);
   }
-  /// True if it has come from another member, which has routed it. A guest's messages count as this node's own.
+  /// True if another member has routed the message to this node. A guest's messages count as this node's own.
   [[nodiscard]] bool is_forwarded() const noexcept { return sender() != nullptr && !is_from_guest(); }
   /// See `undecoded_message::report_undelivered`.
   virtual void report_undelivered() const {}
   /// Runs the user's codec.
   [[nodiscard]] bytes to_bytes();
 
-  /// A message that has waited for a move was accepted long ago, so a full mailbox takes it too.
+  /// Lets the message enter even a full mailbox. For messages that were accepted earlier, and then had to wait.
   void grant_credit() noexcept { has_credit_ = true; }
   [[nodiscard]] bool has_credit() const noexcept final { return has_credit_; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
@@ -82,7 +82,7 @@ class typed_message final : public erased_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &actor_kernel::type_of<T>; }
   [[nodiscard]] bool is_sendable() const noexcept override { return sendable<T>; }
   void write(byte_writer& into) override {
-    refs_.clear();  // it may have waited as bytes before
+    refs_.clear();  // the message may have been encoded before
     const message::unsent_refs_scope scope{refs_};
     if constexpr (sendable<T>) message::content_codec<T>::write(content_, into);
   }
@@ -93,7 +93,7 @@ class typed_message final : public erased_message {
 
  private:
   T content_;
-  std::vector<actor_kernel::endpoint_ptr> refs_;  // those in `content_`, once it is encoded
+  std::vector<actor_kernel::endpoint_ptr> refs_;  // the refs in `content_`; filled by `write`
 };
 
 /// Passes the content of `item` to `receiver`, an actor with message type M. T is the type that senders may send; M may
@@ -108,7 +108,7 @@ void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
     auto& typed = static_cast<typed_message<T>&>(item);
     if constexpr (actor_kernel::accepts_message<M, T>) {
       static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widen<M>(typed.take()));
-    } else {  // T is a call
+    } else {  // T is a `call` that the actor cannot answer
       actor_kernel::refs::target(typed.take().reply_to)
           ->refuse_call(actor_kernel::unanswerable(receiver, actor_kernel::type_of<decltype(T::content)>));
     }

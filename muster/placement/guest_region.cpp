@@ -10,8 +10,8 @@
 namespace muster::placement {
 namespace {
 
-/// Only a proxy can tell a dead host from a silent one. After this time without one, all unreachable hosts count as
-/// dead.
+/// Only a proxy can distinguish a dead host from an unreachable one. After this long without a proxy, all unreachable
+/// hosts count as dead.
 constexpr std::chrono::milliseconds proxy_timeout{500};
 
 }  // namespace
@@ -81,7 +81,7 @@ void guest_region::handle(context& /*self*/, proxy_status& received) {
   if (proxy_) attachment_ = attachment::confirmed;
   status_.reachable = std::move(received.reachable);
   status_.dead = std::move(received.dead);
-  fail_stranded_asks();  // they have gone to the hosts of the previous status
+  fail_stranded_asks();  // before `hosts` is updated, because the asks went to the previous hosts
   status_.hosts = std::move(received.hosts);
 }
 

@@ -54,7 +54,7 @@ class guest_region final : public actor<guest_region_message> {
   void ask(const context& self, circle asked) const;
   void send_request(const actor_node& member, bool detaches) const;
   void drop_proxy(context& self);
-  /// Ends the wait for a former proxy. If this guest has sent tells to `lossy` slots, they count as one dead letter.
+  /// Stops waiting for a former proxy. If this guest sent tells to any of the `lossy` slots, records one dead letter.
   void end_detaching(const actor_node& member, const slot_set& lossy);
   void advance_departure(context& self);
   void fail_stranded_asks();
@@ -64,11 +64,12 @@ class guest_region final : public actor<guest_region_message> {
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_{dispatcher_->setup()};
   std::shared_ptr<const cluster::member_snapshot> members_{std::make_shared<cluster::member_snapshot>()};
-  any_ref proxy_;  // null, or it ends when its member begins to leave
+  any_ref proxy_;  // null if there is no proxy; terminates when that member begins to leave
   attachment attachment_{attachment::none};
-  /// The former proxies, with the slots that have got tells through them. Unlike asks, those could be lost unnoticed.
+  /// The former proxies, each with the slots to which tells were sent through it. Unlike an ask, a tell could be lost
+  /// unnoticed.
   std::map<actor_node, slot_set> detaching_;
-  proxy_status status_;  // the latest one
+  proxy_status status_;  // the latest status from a proxy
   stranded_asks stranded_;
   instant proxy_dropped_at_{};
   departure departure_;

@@ -14,14 +14,14 @@ struct kept_key {
   static constexpr std::size_t encoded_bytes = 5;
 
   key_hash hash{0};
-  /// The actor still serves the asks of this depth and deeper ones, because its work may wait for them. With 0 it
-  /// serves none.
+  /// The actor still serves asks with at least this `request_record::depth`, because its own work may be waiting for
+  /// them. 0 means that it serves none.
   std::uint8_t needed_depth{0};
 
   friend bool operator==(const kept_key&, const kept_key&) = default;
 };
 
-/// In the order of the hashes, each of which occurs once.
+/// Sorted by hash, without duplicates.
 using kept_keys = std::vector<kept_key>;
 
 /// Sorts the keys. Of those with the same hash, it keeps the one that serves the most asks.

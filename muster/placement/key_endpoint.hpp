@@ -83,7 +83,7 @@ class key_endpoint final : public actor_kernel::endpoint, public cluster::forwar
  private:
   [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode);
 
-  /// Returns what the sender must know.
+  /// Handles a failed send, and returns the outcome for the sender: `accepted` if the ask was already failed here.
   [[nodiscard]] actor_kernel::tell_outcome report(actor_kernel::tell_outcome outcome,
                                                   const actor_kernel::envelope& item,
                                                   actor_kernel::on_refusal refusal_mode);

@@ -36,7 +36,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
   if (found == actors.end()) {
-    // `region_actor` paces the starts of a singleton.
+    // Only `region_actor` starts the singleton in this case, because it limits the rate of restarts.
     if (setup_.kind == layout::singleton && stay == tenure::stays) return std::nullopt;
     if (size_ >= setup_.options.entities_max) {
       setup_.record_refusal(request_outcome::mailbox_full);
@@ -115,7 +115,7 @@ bool local_actors::stop_all(std::size_t slot) {
 }
 
 bool local_actors::has_time(std::size_t slot) const {
-  // Without a successor, an ask that came just before the deadline would be cut off.
+  // Stop early: without a successor, an ask that arrived just before the timeout would be cancelled midway.
   return setup_.kernel->executor().now() - leaving_since_[slot] < setup_.options.handover_timeout / 5 * 4;
 }
 

@@ -30,7 +30,7 @@ class local_actors {
   /// Sets the lease (the time-limited right to run) for actors that start from now on. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
-  /// Whether another host would take the messages that an actor leaves.
+  /// Sets whether another host would take over the messages that a leaving actor has not handled.
   void set_has_successor(bool has_successor) noexcept { has_successor_ = has_successor; }
 
   /// An actor *leaves* if its slot has closed. It finishes its work, and stops as soon as it has none.
@@ -71,17 +71,17 @@ class local_actors {
  private:
   struct entry {
     boost::intrusive_ptr<actor_kernel::cell> actor;
-    residence& rules;             // `actor` owns them
+    residence& rules;             // owned by `actor`
     std::uint8_t idle_sweeps{0};  // the calls of `stop_idle` since the last message
-    bool is_stopping{false};      // it takes no further message
-    bool is_overdue{false};       // it has been leaving for `handover_timeout`
+    bool is_stopping{false};      // the actor accepts no more messages
+    bool is_overdue{false};       // the actor's handoff has exceeded `handover_timeout`
 
     [[nodiscard]] bool is_leaving() const noexcept { return rules.current() != residence::stage::stays; }
   };
 
   [[nodiscard]] bool is_too_late_to_start(const actor_kernel::envelope& item) const;
   [[nodiscard]] residence::stage leaving_stage(std::size_t slot) const;
-  /// Whether the actors still serve the asks that their coroutines need.
+  /// True during the first 80% of `handover_timeout`, in which actors still serve the asks that their coroutines need.
   [[nodiscard]] bool has_time(std::size_t slot) const;
   void advance_leaving(std::size_t slot);
 
@@ -91,7 +91,7 @@ class local_actors {
   const std::shared_ptr<actor_kernel::handler_history> history_{std::make_shared<actor_kernel::handler_history>()};
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
-  slot_set all_leaving_;                                    // slots whose actors all leave
+  slot_set all_leaving_;                                    // slots in which every actor is leaving
   std::vector<instant> leaving_since_;                      // by slot
   bool has_successor_{false};
   std::size_t size_{0};

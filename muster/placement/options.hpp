@@ -25,8 +25,8 @@ struct placement_options {
   std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on those messages' encoded size
   /// A message that has waited this long becomes a dead letter, unless its actor is still leaving a node.
   duration waiting_timeout{std::chrono::seconds{30}};
-  /// How long a move waits for each coroutine. Also how long the actors of a node that leaves may handle their queued
-  /// messages, if no other host takes those.
+  /// How long a handoff waits for each coroutine. If no other host takes over, it is also how long the actors of a
+  /// leaving node may handle their queued messages.
   duration handover_timeout{std::chrono::seconds{5}};
 
   /// An entity stops after this time without a message, or up to 25% later. Singletons have no idle timeout.

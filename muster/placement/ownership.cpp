@@ -132,7 +132,7 @@ void ownership::update_share() {
 slot_set ownership::abandoned_slots() const {
   if (!stands_in_ || !is_admitted_ || has_other_hosts()) return {};
   slot_set slots = ~slot_set{} >> (slots_max - slot_count(kind_));
-  // If two nodes have claimed a slot at once, the lower one keeps its claim.
+  // If two nodes claim a slot at the same time, the node that sorts first keeps its claim.
   for (const auto& [node, other] : peers_) slots &= ~other.contested() | (self_ < node ? claiming_ : slot_set{});
   return slots;
 }
@@ -175,7 +175,8 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
 }
 
 void ownership::advance_slots() {
-  // A peer that knew a slot's next owner before the kept keys could send the messages for one key along two routes.
+  // Yield a slot only after the peers have confirmed its kept keys. A peer that learned of the next owner first could
+  // send one key's messages along two routes.
   yielded_ = kept_slots_ & ~stopping_ & (may_change_kept() ? kept_slots_ : yielded_);
   const slot_set desired = is_host() ? share_ : slot_set{};
   slot_set contested;
@@ -222,7 +223,8 @@ std::vector<std::string> ownership::awaited_peers() const {
 }
 
 kept_keys ownership::kept_for_routing(const peer& keeper) const {
-  // All messages for an early slot go on to its owner, which passes on those that are needed. So they stay in order.
+  // To preserve their order, keep sending all messages for `early_slots` to the new owner. It forwards those that a
+  // kept actor needs.
   const slot_set through_owner = keeper.early_slots & ~(open_ | closing_);
   kept_keys keys = keeper.announced.kept;
   std::erase_if(keys, [&](const kept_key& key) { return through_owner[slot_of(key.hash)]; });

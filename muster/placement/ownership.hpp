@@ -33,7 +33,7 @@ class ownership {
   /// Whether this node wants to be a host.
   enum class offer : std::uint8_t {
     none,
-    if_alone,  ///< it becomes a host only while no peer is a host or has actors, and then stays one
+    if_alone,  ///< becomes a host only if no peer is a host or has actors, and then remains a host
     always,
   };
 
@@ -53,9 +53,9 @@ class ownership {
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   void set_offer(offer wanted) noexcept { offer_ = wanted; }
-  /// For a node that leaves: while this is set, a slot's actors stop only when a peer has claimed the slot.
+  /// For a leaving node: while this is set, a slot's actors stop only when a peer has claimed the slot.
   void set_awaits_successor(bool awaits_successor) noexcept { awaits_successor_ = awaits_successor; }
-  /// For a node that leaves: while this is set and no host is left, it claims the slots that no node has.
+  /// For a leaving node: while this is set and no host is left, the node claims all unclaimed slots.
   void set_stands_in(bool stands_in) noexcept { stands_in_ = stands_in; }
   void set_needs_actors(bool needs_actors) noexcept { needs_actors_ = needs_actors; }
   void handle_status(const status& received);
@@ -67,7 +67,8 @@ class ownership {
   void handle_kept(kept_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
-  /// Gives the status a new version, and returns it. A peer that confirms it has all earlier messages of this node.
+  /// Increments the status version and returns it. A peer that confirms this version has received all earlier messages
+  /// from this node.
   [[nodiscard]] std::uint64_t renew_status();
 
   /// Carry out these effects in the order of the fields. The statuses come last, because they promise the peers that
@@ -87,7 +88,7 @@ class ownership {
   [[nodiscard]] bool has_lingering_actors() const noexcept { return stopping_.any() || !kept_.empty(); }
   [[nodiscard]] bool has_local_slots() const noexcept { return (open_ | closing_).any(); }
   [[nodiscard]] bool has_claiming_peers() const;
-  /// True if a reachable peer leaves, and has open work that may need the actors.
+  /// True if a reachable peer is leaving and has unfinished work that may need the actors.
   [[nodiscard]] bool is_needed_by_peers() const;
   /// The names of the members whose answer this node needs before it can become a host or open a slot.
   [[nodiscard]] std::vector<std::string> awaited_peers() const;
@@ -101,14 +102,14 @@ class ownership {
  private:
   struct peer {
     bool is_reachable{true};
-    bool is_absent{false};       ///< it does not have this region (see `handle_absent`)
+    bool is_absent{false};       ///< the peer does not have this region (see `handle_absent`)
     bool needs_status{true};     ///< the next `poll_effects` sends it a status
     std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
-    std::uint64_t confirmed{0};  ///< the latest version of this node's status that it has confirmed
+    std::uint64_t confirmed{0};  ///< the latest version of this node's status that the peer has confirmed
     announcement announced{};
-    slot_set kept_slots{};  ///< of `announced.kept`
-    /// The slots that the peer had yielded before its first status came. This node may have sent to their next owner
-    /// already.
+    slot_set kept_slots{};  ///< the slots of `announced.kept`
+    /// The slots that were already yielded in the peer's first status. This node may already have sent messages to
+    /// their next owner.
     slot_set early_slots{};
 
     [[nodiscard]] slot_set contested() const noexcept { return announced.claimed & ~announced.yielded; }
@@ -154,13 +155,13 @@ class ownership {
   slot_set stopping_;
   kept_keys kept_;
   slot_set kept_slots_;
-  slot_set yielded_;                // those of `kept_slots_` whose keys the reachable peers know
+  slot_set yielded_;                // the subset of `kept_slots_` whose kept keys all reachable peers have confirmed
   std::uint64_t claim_version_{0};  // the `version_` that first announces the slots last added to `claiming_`
-  std::uint64_t close_version_{0};  // the same for `closing_`
-  std::uint64_t kept_version_{0};   // the same for `kept_`
+  std::uint64_t close_version_{0};  // the `version_` that first announces the slots last added to `closing_`
+  std::uint64_t kept_version_{0};   // the `version_` that first announces the current `kept_`
 
   announcement announced_;
-  std::uint64_t version_{1};  // of this node's status
+  std::uint64_t version_{1};  // the version of this node's status
 };
 
 }  // namespace muster::placement

@@ -12,12 +12,12 @@
 
 namespace muster::placement {
 
-/// The guests that send through this member's region. It does no I/O. Internal to this folder.
+/// Tracks the guests that send through this member's region. It does no I/O. Internal to this folder.
 ///
 ///     attaching -> attached -> detaching -> confirming -> (forgotten)
 ///
-/// A guest is detached when all of its messages are forwarded, and the peers have confirmed a status after that. The
-/// status passes none of the forwarded messages, so those have arrived.
+/// A guest is detached when all its messages have been forwarded, and the peers have confirmed a later status. A status
+/// never overtakes messages, so the confirmation proves that they have arrived.
 class proxy {
  public:
   void handle_request(const proxy_request& request);
@@ -25,7 +25,7 @@ class proxy {
   void handle_news(const cluster::tenant_news& update);
   void handle_lost_tell(std::size_t slot) { newly_lossy_.set(slot); }
 
-  /// These detaching guests have no message left here. Returns true if `core` has a new status to send.
+  /// Call this with the detaching guests that have no message left here. Returns true if `core` has a new status.
   [[nodiscard]] bool detach(const std::set<actor_node>& released, ownership& core);
   /// Returns the statuses to send.
   [[nodiscard]] std::vector<std::pair<actor_node, proxy_status>> poll_effects(const ownership& core);
@@ -38,7 +38,7 @@ class proxy {
   enum class stage : std::uint8_t { attaching, attached, detaching, confirming };
   struct guest_state {
     stage current{stage::attaching};
-    std::uint64_t version{0};  ///< of the status that the peers must confirm
+    std::uint64_t version{0};  ///< the status version that the peers must confirm
     slot_set lossy{};
   };
 

@@ -32,14 +32,14 @@ struct proxy_status {
   std::set<actor_node> hosts{};
   std::set<actor_node> reachable{};
   std::set<actor_node> dead{};
-  slot_set lossy{};  ///< the proxy has lost a tell of some sender for these slots since the guest attached
+  slot_set lossy{};  ///< slots for which the proxy has lost a tell, from any sender, since the guest attached
 
   friend bool operator==(const proxy_status&, const proxy_status&) = default;
 };
 
 }  // namespace muster::placement
 
-/// A request to detach must follow all messages of the guest, also the large ones.
+/// A request to detach must not overtake any of the guest's messages, not even a large one.
 template <>
 inline constexpr bool muster::actor_kernel::is_barrier_message<muster::placement::proxy_request> = true;
 

@@ -49,7 +49,7 @@ class region {
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const {
     return actor_kernel::refs::typed<T>(endpoint_of(key), &key_endpoint::accept<T>);
   }
-  /// Like `ref<T>(key).tell`. It makes no ref for a message that can go to another node at once.
+  /// Like `ref<T>(key).tell`, but avoids creating the ref if the message can go to another node immediately.
   template <typename T>
   void tell(std::string_view key, T content) const {
     if constexpr (actor_kernel::is_variant<T>) {

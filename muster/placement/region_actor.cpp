@@ -22,7 +22,7 @@ constexpr std::chrono::milliseconds retry_interval{200};
 constexpr std::chrono::seconds restart_interval{1};
 constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
-/// Most actors stop within this time. The keys of the others are kept, and their list is renewed at this interval.
+/// Most actors stop within this time. The slower ones become kept keys, whose list is rebuilt at this interval.
 constexpr std::chrono::milliseconds review_interval{10};
 /// How long a proxy that is stopping waits for unresponsive guests.
 constexpr std::chrono::milliseconds guests_timeout{500};
@@ -82,7 +82,7 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
     core_.handle_lease(lease_ != nullptr);
     dispatcher_->set_lease(lease_);
   }
-  // The kept keys may fill a quarter of a status.
+  // The kept keys may use a quarter of the maximum message size.
   kept_count_max_ = update.message_bytes_max / 4 / kept_key::encoded_bytes;
   if (update.leave_guard && departure_ == departure::none) {
     departure_ = departure::awaits_guests;
@@ -124,7 +124,7 @@ void region_actor::begin_settling(context& self) {
   departure_ = departure::settles;
   self.cancel(handover_.timer);
   auto& times = stop_times_.emplace(setup_.kernel->stop_times());
-  // The handover needs time too.
+  // End the settling early, to leave time for the handoff.
   times.settled_by = actor_kernel::deadline_after(times.patient_until, times.stall_time);
   actor_kernel::settle(setup_.kernel, times, actor_kernel::placed_actors::included,
                        [region = self.self()] { region.tell(node_settled{}); });
@@ -303,7 +303,7 @@ bool region_actor::serve_guests(context& self) {
   for (auto& [guest, news] : proxy_.poll_effects(core_)) {
     const auto receiver = region_of_guest(setup_, guest);
     if (news.is_detached) self.unwatch(receiver);
-    (void)receiver.try_tell(std::move(news));  // the guest repeats its request to detach
+    (void)receiver.try_tell(std::move(news));  // if this is lost, the guest repeats its request to detach
   }
   return has_new_status;
 }

@@ -86,17 +86,17 @@ class region_actor final : public actor<region_message> {
   }
   [[nodiscard]] bool has_handed_over(instant now) const;
 
-  /// A node that leaves lets its actors run on until another node claims them, or until no work can need them any more:
-  /// neither its own, nor that of other nodes that leave. But first its guests get a moment to send their last
-  /// messages.
+  /// The stages of leaving the cluster. First the node's guests get a moment to send their last messages. Then its
+  /// actors keep running until another node claims them, or until no unfinished work on this or another leaving node
+  /// can need them.
   enum class departure : std::uint8_t { none, awaits_guests, awaits_successor, settles, serves_peers, hands_over };
   enum class review : std::uint8_t { none, scheduled, due };
   /// The deadlines for the handoff of a leaving node.
   struct handover_limit {
     timer_id timer;
-    instant hosts_until{};     ///< a node that has started with this one may become a host until then
-    instant guests_until{};    ///< it waits until then for guests that are still sending
-    instant backlogs_until{};  ///< it sends backlogs until then, even after `handover_timeout`
+    instant hosts_until{};     ///< until then, a node that started together with this one may still become a host
+    instant guests_until{};    ///< the end of the wait for guests that are still sending
+    instant backlogs_until{};  ///< backlogs are sent until then, even after `handover_timeout`
   };
 
   struct obstacle_report {
@@ -115,18 +115,18 @@ class region_actor final : public actor<region_message> {
   std::function<void()> request_lease_;  // from the last `tenant_news`, if this node reaches enough members
   duration stalled_for_{0};
   obstacle_report obstacle_;
-  std::size_t failed_starts_{0};  // of the singleton, in a row
-  // Set while this node leaves the singleton to other hosts. It offers again when none is left, and not before this
-  // time.
+  std::size_t failed_starts_{0};  // the singleton's consecutive failures to start
+  // Set while this node leaves the singleton to other hosts, after repeated failures to start it. The node offers to
+  // host again when this time has passed and no other host is left.
   std::optional<instant> stands_aside_until_;
   std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `tenant_news`
-  ownership::offer offer_{ownership::offer::always};         // if nothing else keeps this node from hosting
+  ownership::offer offer_{ownership::offer::always};         // applies only while this node is able to host
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   departure departure_{departure::none};
   std::optional<actor_kernel::stop_schedule> stop_times_;  // set from `departure::settles` on
-  review review_{review::none};                            // of the kept keys
+  review review_{review::none};                            // the state of the timer for `review_kept`
   std::size_t kept_count_max_{0};
   std::uint64_t reported_coroutines_{0};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held

@@ -9,7 +9,8 @@
 namespace muster::placement {
 namespace {
 
-/// False for a message that is meant for one instance, or that this one has just decoded.
+/// True if the message can follow the actor to its next host. It cannot if it is meant for one instance, or if this
+/// instance has just decoded it.
 bool can_follow(const actor_kernel::envelope& item) {
   return item.outlives_instance && (item.is_encoded || dynamic_cast<const erased_message*>(&item) != nullptr);
 }
@@ -21,13 +22,13 @@ void residence::advance(actor_kernel::cell& actor, stage next) {
   if (next <= current() || stage_.exchange(next) != stage::stays) return;
   actor.signal(make_signal(lane::in_order, [this](cell& leaving) {
     winds_down_ = true;
-    // A backoff may be long.
+    // Do not wait for a pending restart, because its backoff may be long.
     if (leaving.life().cycle().stage < life_stage::loading) leaving.life().handle_order(stop_order::drained);
   }));
 }
 
 residence::verdict residence::judge(actor_kernel::cell& actor, const actor_kernel::envelope& item) {
-  // Timers and messages to itself could keep the actor busy for ever.
+  // Hold timers and self-sent messages while winding down, because they could keep the actor busy forever.
   if (!item.outlives_instance) return winds_down_ ? verdict::hold : verdict::begin;
   const stage now = current();
   if (now >= stage::hands_over && can_follow(item)) {
@@ -48,8 +49,8 @@ bool residence::is_needed(const actor_kernel::request_record* request) const noe
 
 void residence::handle_begun(actor_kernel::cell& actor) {
   served_generations_ = actor.instance().generation() + 1;
-  // A shallow message may have come along with a deep ask. If it kept `needed_depth` from rising, a steady stream of
-  // such pairs would keep the actor from ever moving.
+  // Make this handler's asks deeper than `needed_depth`. A message of low depth may be delivered ahead of a needed ask.
+  // If it kept `needed_depth` from rising, a steady stream of such pairs would block the handoff forever.
   std::uint8_t& depth = actor.work().ask_depth;
   depth = std::max(depth, actor_kernel::deeper_than(needed_depth()));
 }
@@ -66,7 +67,7 @@ bool residence::renews(const actor_kernel::cell& actor) const noexcept {
   if (current() >= stage::hands_over) return false;
   const life_cycle& cycle = actor.life().cycle();
   if (cycle.act != last_act::quit) return winds_down_ && cycle.order == stop_order::none && cycle.act == last_act::none;
-  // An instance that ends before its first message would never empty the mailbox.
+  // Renew only if this instance has handled a message. Instances that quit before that would be renewed forever.
   return kind_ == layout::entities && served_generations_ > actor.instance().generation();
 }
 
@@ -82,7 +83,7 @@ void residence::take_leftover(std::unique_ptr<actor_kernel::envelope>& item) noe
     bytes encoded = static_cast<erased_message&>(*item).to_bytes();
     leftovers_.push_back({erased_message_ptr{static_cast<erased_message*>(item.release())}, std::move(encoded)});
   } catch (...) {
-    // Its codec has thrown, so it stays a dead letter.
+    // The codec threw. The message stays in `item`, and so becomes a dead letter.
   }
 }
 

@@ -9,23 +9,23 @@
 
 namespace muster::placement {
 
-/// A message that no handler has begun, with its bytes for the next owner.
+/// A message that a leaving actor has not handled, with its encoded form for the next owner.
 struct leftover {
   erased_message_ptr item;
   bytes encoded;
 };
 
-/// The rules by which a singleton or an entity runs on this node, and leaves it. `local_actors` sets the stage, and the
-/// actor's turns apply it. Internal to this folder.
+/// Decides which messages a singleton or an entity still handles during its handoff, and when it stops. `local_actors`
+/// sets the stage, and the actor's turns apply it. Internal to this folder.
 class residence final : public actor_kernel::tenure {
  public:
   /// The progress of the actor's handoff. It never returns to an earlier stage.
   enum class stage : std::uint8_t {
     stays,
-    finishes,    ///< it handles all messages for its key, and stops when it has no work left
-    moves,       ///< the same, but another host takes what it leaves
-    hands_over,  ///< it begins only the asks that its coroutines may need, and the messages before those
-    closes,      ///< it begins none of its key's messages
+    finishes,    ///< the actor handles all messages for its key, and stops when it has no work left
+    moves,       ///< like `finishes`, but another host takes over any unhandled messages
+    hands_over,  ///< the actor handles only the asks that its coroutines may need, and the messages before those
+    closes,      ///< the actor handles no more messages for its key
   };
 
   explicit residence(layout kind) noexcept : kind_{kind} {}
@@ -34,8 +34,8 @@ class residence final : public actor_kernel::tenure {
 
   [[nodiscard]] stage current() const noexcept { return stage_.load(); }
   void advance(actor_kernel::cell& actor, stage next);
-  /// The actor's coroutines may need the actor to serve the asks of this depth and deeper ones. The result is 0 if they
-  /// need none.
+  /// The minimum depth of the asks that the actor must still serve, because its coroutines may be waiting for them. 0
+  /// means none.
   [[nodiscard]] std::uint8_t needed_depth() const noexcept { return needed_depth_.load(std::memory_order_relaxed); }
   /// When the actor last began a message for its key. Recorded only during a handoff.
   [[nodiscard]] instant last_begun_at() const noexcept { return last_begun_at_.load(std::memory_order_relaxed); }
@@ -59,11 +59,11 @@ class residence final : public actor_kernel::tenure {
   const layout kind_;
   std::atomic<stage> stage_{stage::stays};
   std::atomic<std::uint8_t> needed_depth_{0};
-  bool winds_down_{false};  // it has seen all envelopes that were queued when it began to leave
+  bool winds_down_{false};  // the actor has seen all envelopes that were queued before its handoff began
   std::atomic<std::uint32_t> lost_coroutines_{0};
   std::atomic<instant> last_begun_at_{instant::min()};
   std::uint64_t served_generations_{0};   // the last generation that has begun a message, plus one
-  actor_kernel::request_ptr served_ask_;  // the messages up to this one may begin
+  actor_kernel::request_ptr served_ask_;  // a needed ask; the messages up to and including it may be handled
   std::vector<leftover> leftovers_;
 };
 

@@ -12,11 +12,11 @@ namespace muster::placement {
 /// Other nodes, each with the slots (groups of actors) for which it currently accepts messages.
 using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
-/// What the nodes have agreed on for one region.
+/// The assignment of one region's slots to nodes, as `ownership` has agreed it with the peers.
 struct routes {
   slot_set local{};  ///< the slots whose messages are delivered on this node
   remote_slots remote{};
-  std::vector<std::pair<actor_node, kept_keys>> kept{};  ///< by other nodes
+  std::vector<std::pair<actor_node, kept_keys>> kept{};  ///< the keys that other nodes keep
   bool has_successor{false};                             ///< there are other hosts, and all of them take backlogs
 };
 
@@ -33,7 +33,7 @@ class route_table {
   [[nodiscard]] bool has_successor() const noexcept { return current_.has_successor; }
   [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
   [[nodiscard]] std::optional<keeper> keeper_of(key_hash hash) const;
-  /// True if this other node keeps the key, or else owns its slot.
+  /// True if the remote node `host` keeps the key or, for a key that is not kept, owns its slot.
   [[nodiscard]] bool is_at(key_hash hash, const actor_node& host) const;
   /// True if the key's slot has closed here, but no other node can start an actor for the key yet. Messages that were
   /// meant for this node's actor are then still delivered here. If they were forwarded to the next owner, later

@@ -9,8 +9,8 @@
 
 namespace muster::placement {
 
-/// What a node tells the other nodes about one singleton or one kind of entities. A *slot* is a group of these actors
-/// that always run on the same node (slots.hpp).
+/// The state that a node announces to its peers for one singleton or one kind of entities. A *slot* is a group of these
+/// actors that always run on the same node (slots.hpp).
 struct announcement {
   bool is_host{false};  ///< the node is ready to run these actors
   /// A hash of this node and of the peers that may still be serving. A node becomes a host only when the others report
@@ -18,12 +18,12 @@ struct announcement {
   std::uint64_t members_hash{0};
   slot_set claimed{};  ///< the node runs actors for these slots, or wants to
   slot_set open{};     ///< the node accepts messages for these slots
-  /// The node claims these slots only for its `kept` keys, so another node may open them. Nodes before 0.5.0 read
-  /// neither member, and wait for the whole slots.
+  /// The node claims these slots only for its `kept` keys, so another node may open them. Nodes before 0.5.0 ignore
+  /// `yielded` and `kept`, and wait until the whole slot is free.
   slot_set yielded{};
   kept_keys kept{};
-  bool needs_actors{false};    ///< the node leaves, and its open work may still need these actors
-  bool takes_backlogs{false};  ///< a host of 0.6.0 or later, which puts the messages from a key's keeper first
+  bool needs_actors{false};    ///< the node is leaving, and its unfinished work may still need these actors
+  bool takes_backlogs{false};  ///< the host delivers a kept key's backlog before its waiting messages (since 0.6.0)
 
   friend bool operator==(const announcement&, const announcement&) = default;
 };
@@ -49,7 +49,8 @@ void write_slots(slot_set slots, message::writer& into);
 
 }  // namespace muster::placement
 
-/// A status that confirms a closed slot tells the owner that it has all of the sender's messages for that slot.
+/// A status must not overtake earlier messages. When it confirms a closed slot, the owner concludes that all of the
+/// sender's messages for that slot have arrived.
 template <>
 inline constexpr bool muster::actor_kernel::is_barrier_message<muster::placement::status> = true;
 

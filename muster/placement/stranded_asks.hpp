@@ -10,15 +10,16 @@
 
 namespace muster::placement {
 
-/// Fails this node's asks to the actors of a host that is dead. A silent host may still answer, so its asks are only
-/// noted: by the time of its death, the same keys may have a new host. Internal to this folder.
+/// Fails this node's asks to the actors of a dead host. An unreachable host may still answer, so at first its asks are
+/// only recorded. They cannot be looked up later, because their keys may have a new host by the time the old one is
+/// declared dead. Internal to this folder.
 class stranded_asks {
  public:
   using ask_finder = std::function<std::vector<std::uint64_t>(const actor_node& host)>;
 
-  /// Notes the asks at the nodes that are no longer reachable. Call it while `asks_at` still knows their slots.
+  /// Records the asks to nodes that have become unreachable. Call it while `asks_at` still knows those nodes' slots.
   void set_reachable(std::set<actor_node> reachable, const ask_finder& asks_at);
-  /// Fails the noted asks whose host is dead, or is no member any more.
+  /// Fails the recorded asks whose host is dead or is no longer a member.
   void fail_dead(const cluster::member_snapshot& members, const std::set<actor_node>& dead, const region_setup& setup);
 
  private:

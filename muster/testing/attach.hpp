@@ -10,7 +10,7 @@
 
 namespace muster::sim {
 
-/// What `cluster::join` needs for a node at this address of the network, at the virtual time `now`.
+/// Returns the `attachment` with which `cluster::join` starts a node at this address, at the virtual time `now`.
 [[nodiscard]] inline cluster::attachment attach(cluster::testing::memory_network& network, const std::string& address,
                                                 instant now, std::uint64_t seed) {
   const auto since_start = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch());

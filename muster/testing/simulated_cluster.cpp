@@ -28,7 +28,7 @@ simulated_cluster::~simulated_cluster() {
     node.executor->thaw();
     node.system.begin_shutdown();
   }
-  // A paused node would miss the timeout of its shutdown, and leave its actors behind.
+  // Let all pauses end first. Otherwise a paused node's shutdown would time out and leak its actors.
   while (std::ranges::any_of(executors_, &sim::process_executor::is_paused) && clock_.run_one()) {
   }
 }

@@ -23,11 +23,11 @@ struct simulated_node {
   simulated_node(std::string node_name, std::shared_ptr<sim::process_executor> runs_on)
       : name{std::move(node_name)}, executor{std::move(runs_on)}, system{name, {.runs_on = executor, .log = &log}} {}
 
-  const std::string name;  ///< also its address
+  const std::string name;  ///< also the node's network address
   recording_log log;
   const std::shared_ptr<sim::process_executor> executor;
   actor_system system;
-  std::shared_ptr<muster::cluster::node> cluster;  ///< what `cluster::join` has returned
+  std::shared_ptr<muster::cluster::node> cluster;  ///< the result of `cluster::join`
 };
 
 struct simulation_options {
@@ -36,9 +36,9 @@ struct simulation_options {
   cluster::options nodes{};
 };
 
-/// Real actor systems and nodes on the caller's thread, in virtual time and on a network in memory. Actors run only
-/// inside `advance`, `run_until`, `ask` and the destructor. A name that no node has throws `refused`. See
-/// docs/guide/actors.md.
+/// A cluster for tests. It runs real actor systems and nodes on the caller's thread, in virtual time and over an
+/// in-memory network. Actors run only inside `advance`, `run_until`, `ask` and the destructor. Passing an unknown node
+/// name throws `refused`. See docs/guide/actors.md.
 class simulated_cluster {
  public:
   /// Does what the program's `main` does after `cluster::join`. It is called at each start of a node.
@@ -48,7 +48,7 @@ class simulated_cluster {
   simulated_cluster(const std::vector<std::string>& names, program on_start, simulation_options options = {});
   simulated_cluster(const simulated_cluster&) = delete;
   simulated_cluster& operator=(const simulated_cluster&) = delete;
-  /// Shuts down all actors, even those of killed nodes. What they use must still exist.
+  /// Shuts down all actors, even those of killed nodes. Objects that the actors use must still exist.
   ~simulated_cluster();
 
   /// The latest process with this name.
@@ -76,11 +76,11 @@ class simulated_cluster {
   void add(const std::string& name);
   /// Starts a guest with a new name.
   void add_guest(const std::string& name);
-  /// As `kill -9`: the node's actors run no more, not even `on_stop`, and its peers see their connections break.
+  /// Simulates `kill -9`: the node's actors stop running without `on_stop`, and its peers see their connections break.
   void kill(std::string_view name);
   /// Kills the node if it still runs, and starts a new process with its name.
   void restart(std::string_view name);
-  /// As SIGSTOP, and SIGCONT after `length`.
+  /// Simulates SIGSTOP, followed by SIGCONT after `length`.
   void pause(std::string_view name, any_duration length) { (*this)[name].executor->pause(length); }
   /// Silently drops all frames between these nodes and the others that exist now.
   void partition(const std::vector<std::string>& side);
@@ -99,7 +99,7 @@ class simulated_cluster {
   prng random_;
   sim::scheduler clock_;
   cluster::testing::memory_network network_;
-  // Events in `clock_` point to the executors, and each node's destructor runs events. So they outlive all nodes.
+  // The executors must outlive all nodes, because each node's destructor runs events, which may use any executor.
   std::vector<std::shared_ptr<sim::process_executor>> executors_;
   std::deque<simulated_node> nodes_;  // oldest first
 };
