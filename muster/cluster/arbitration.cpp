@@ -6,10 +6,10 @@
 namespace muster::cluster {
 namespace {
 
-/// Nodes whose writes have collided try again at random times within this span.
+/// After a write conflict, a node retries after a random delay of up to this many milliseconds.
 constexpr std::uint64_t conflict_backoff_ms_max = 50;
 
-/// After this time on one node's clock, a lease has ended on any other node's clock.
+/// Adds a margin for clock drift. Once the result has elapsed here, the lease has also expired on its holder's clock.
 constexpr duration with_clock_margin(duration lease) { return lease + lease / 10; }
 
 }  // namespace
@@ -51,7 +51,8 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   const bool is_conflict = !answer && answer.error().code == errc::conflict;
   const duration pause = is_conflict ? std::chrono::milliseconds{random_.below(conflict_backoff_ms_max)} : interval();
   next_call_at_ = std::min(next_call_at_, now + pause);
-  // The removal takes several calls. If it is abandoned, the other hosts must wait for a whole lease.
+  // Removing the entry takes several calls, so extend the deadline while the arbiter answers. If the removal were
+  // abandoned, the other hosts would have to wait for a whole lease.
   if ((answer || is_conflict) && is_releasing(now)) {
     release_by_ = std::min(now + release_timeout, left_at_ + release_time_max);
   }
@@ -76,7 +77,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
 }
 
 void arbitration::set_failure(std::string message) {
-  // The listed nodes may have had no chance to answer a roll call either.
+  // Restart the roll call's timer, because the same failure may have kept the listed nodes from answering.
   if (roster_.has_roll_call) unchanged_since_.reset();
   if (message != failure_) {
     log_.push_back(event{severity::warning, "roster_unavailable"}
@@ -90,7 +91,8 @@ void arbitration::set_failure(std::string message) {
 
 // --- the lease ---
 
-// The node never uses this entry again, because a write that removes it may arrive at any later time.
+// Ends the lease and abandons this node's entry. The entry is never reused, because a delayed write that removes it may
+// still reach the arbiter.
 void arbitration::give_up_entry(instant removable_at) {
   if (own_entry_) removable_at_[*own_entry_] = removable_at;
   own_entry_.reset();
@@ -102,10 +104,11 @@ void arbitration::update_lease(instant sent_at, instant now) {
   const auto& entries = roster_.entries;
   may_be_listed_ = std::ranges::count(entries, self_, &roster::entry::node) > 0;
   if (std::ranges::any_of(entries, [&](const auto& entry) { return entry.stamp == own_entry_ && !entry.is_evicted; })) {
-    // Any eviction comes after the call was sent, but may come long before the answer arrives.
+    // Count the lease from when the call was sent. The entry was active then, but may have been evicted long before the
+    // answer arrived.
     expiry_ = sent_at + lease_;
   } else {
-    give_up_entry(now + interval());  // leaves running handlers time to end
+    give_up_entry(now + interval());  // the delay lets running handlers finish
   }
 }
 
@@ -116,7 +119,7 @@ void arbitration::update_timers(instant now) {
     if (former_removable.contains(entry.stamp)) {
       removable_at_.insert(former_removable.extract(entry.stamp));
     } else if (entry.node == self_ && entry.stamp != own_entry_) {
-      removable_at_[entry.stamp] = now;  // from a late write, so it has given no lease
+      removable_at_[entry.stamp] = now;  // a delayed write added this entry, so it never gave a lease
     } else if (entry.is_evicted) {
       removable_at_[entry.stamp] = now + with_clock_margin(entry.lease);
       log_.push_back(event{severity::warning, "host_evicted"}
@@ -156,8 +159,9 @@ std::optional<roster> arbitration::decide(instant now) {
   return next;
 }
 
-// The first side to write wins, whatever its size. The delays only make it likely that this is the larger side, or at a
-// tie the one with the oldest entry. They also let this node hear of a new member that has entered already.
+// Evicts the listed nodes that have stayed unreachable. In a partition, the first side to write wins, whatever its
+// size. The delays only favour the larger side or, in a tie, the side with the oldest entry. They also give this node
+// time to learn of a new member that is already in the roster.
 void arbitration::evict_unreachable(roster& next, instant now) const {
   const auto& oldest = *std::ranges::find(next.entries, false, &roster::entry::is_evicted);
   const auto missing = std::ssize(out_of_reach_since_);
@@ -169,7 +173,8 @@ void arbitration::evict_unreachable(roster& next, instant now) const {
   }
 }
 
-// An unlisted node must not disturb a side that works. So it evicts only after a roll call that got no answer.
+// Adds this node to the roster, if possible. An unlisted node must not disturb a working side of a partition. So it
+// evicts unreachable nodes only after no listed node has answered a roll call (`roster::has_roll_call`).
 void arbitration::try_enter(roster& next, roster_stamp stamp, instant now) {
   if (std::ranges::count(next.entries, self_, &roster::entry::node) > 0) return;
   const duration unchanged_for = now - *unchanged_since_;
@@ -190,7 +195,7 @@ void arbitration::try_enter(roster& next, roster_stamp stamp, instant now) {
 arbitration::effects arbitration::poll_effects(instant now) {
   effects out{.call = {}, .log = std::exchange(log_, {})};
   if (!can_call() || now < next_call_at_) return out;
-  if (expiry_ <= now) lately_reached_.clear();  // the next lease rests on this call or a later one
+  if (expiry_ <= now) lately_reached_.clear();  // any new lease comes from this call or a later one
   ++call_count_;
   sent_at_ = now;
   next_call_at_ = instant_never;

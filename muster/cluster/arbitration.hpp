@@ -15,14 +15,14 @@
 
 namespace muster::cluster {
 
-/// Keeps one node's entry in the `roster`, and derives the node's lease from it. This class does no I/O, and only
+/// Maintains this node's entry in the `roster`, and derives the node's lease from it. This class does no I/O, and only
 /// `tenant_group` uses it. docs/internals/protocols/placement.md has the rules.
 ///
-/// Invariant: while a node has a lease, the roster lists it, or else gives no leases at all. So of two nodes with a
-/// lease, the later to enter knows the other, even if they are in different clusters.
+/// Invariant: while a node has a lease, either the roster lists that node, or the roster gives no leases at all. So if
+/// two nodes have a lease, the one that entered later knows of the other, even if they are in different clusters.
 class arbitration {
  public:
-  /// How long a leaving node waits for each answer while it removes its entry, and for all of them together.
+  /// How long a leaving node waits for the arbiter while it removes its entry: for each answer, and in total.
   static constexpr duration release_timeout = std::chrono::seconds{2};
   static constexpr duration release_time_max = std::chrono::seconds{4};
 
@@ -31,15 +31,17 @@ class arbitration {
   /// Sets this node's identity and whether it wants a lease. A change of either ends the current lease.
   void handle_self(const actor_node& self, bool wants_lease, instant now);
   void handle_reachable(std::set<actor_node> members);
-  /// The node has stopped its actors for good, so its entry can go at once. It must not want a lease again.
+  /// Starts removing this node's entry immediately. Call it when the node has permanently stopped its singletons and
+  /// entities. The node must not ask for a lease afterwards.
   void handle_leave(instant now);
-  /// The answer to the last call. Apply `expiry` before the next `poll_effects`.
+  /// Handles the arbiter's answer to the last call. The caller must apply the new `expiry` to its lease before the next
+  /// `poll_effects`.
   void handle_answer(const result<arbiter::record>& answer, instant now);
-  /// Makes the next call due, and returns its number.
+  /// Schedules the next call to the arbiter as early as possible, and returns that call's number.
   std::uint64_t refresh() noexcept;
 
   struct effects {
-    std::optional<arbiter::request> call;  ///< at most one is unanswered at a time
+    std::optional<arbiter::request> call;  ///< at most one call to the arbiter is outstanding at a time
     std::vector<event> log;
   };
   [[nodiscard]] effects poll_effects(instant now);
@@ -49,7 +51,8 @@ class arbitration {
   [[nodiscard]] instant expiry() const noexcept { return expiry_; }
   /// The number of the last call that returned a roster.
   [[nodiscard]] std::uint64_t answered_call() const noexcept { return answered_call_; }
-  /// The nodes whose consent this node needs under its lease, even if it does not reach them.
+  /// The other nodes that may be running singletons or entities. This node needs their consent before it takes over any
+  /// work, even if it cannot reach them.
   [[nodiscard]] std::set<actor_node> possible_owners() const;
   /// True after `handle_leave`, until the entry is gone or the time for its removal is up.
   [[nodiscard]] bool is_releasing(instant now) const noexcept { return may_be_listed_ && now < release_by_; }
@@ -57,9 +60,10 @@ class arbitration {
   [[nodiscard]] std::string obstacle() const;
 
  private:
-  /// The time between reads, and the margin for clocks of different speeds.
+  /// The time between two reads of the roster. It is also the safety margin for clock drift.
   [[nodiscard]] duration interval() const noexcept { return lease_ / 10; }
-  /// Each node reads the roster once, because it is not ready before it knows that its settings work.
+  /// Even a node that wants no lease reads the roster once. It is not ready until its arbiter settings are known to
+  /// work.
   [[nodiscard]] bool can_call() const noexcept {
     return !sent_at_ && (wants_lease_ || may_be_listed_ || answered_call_ == 0);
   }
@@ -80,8 +84,9 @@ class arbitration {
   actor_node self_;
   bool wants_lease_{false};
   std::set<actor_node> reachable_;
-  // Members that this node no longer reaches, each with the first call that can show whether it is listed. This node
-  // may have consented to their claims since it last read the roster.
+  // Members that have recently become unreachable or left. This node may have consented to their claims since it last
+  // read the roster, so they count as possible owners. The value is the number of the first call whose answer shows
+  // whether the roster lists the member.
   std::map<actor_node, std::uint64_t> lately_reached_;
 
   std::optional<roster_stamp> own_entry_;  // the only entry that gives this node a lease
@@ -91,14 +96,15 @@ class arbitration {
   instant left_at_{};
 
   arbiter::record record_;
-  roster roster_;                           // parsed from `record_`
-  std::optional<instant> unchanged_since_;  // when `record_` was first seen; a failure restarts a roll call
+  roster roster_;  // parsed from `record_`
+  // When the current `record_` was first seen. A failed call resets it during a roll call (`roster::has_roll_call`).
+  std::optional<instant> unchanged_since_;
   std::map<roster_stamp, instant> removable_at_;
   std::map<roster_stamp, instant> out_of_reach_since_;
 
   std::uint64_t call_count_{0};
   std::uint64_t answered_call_{0};
-  std::optional<instant> sent_at_;  // of the unanswered call
+  std::optional<instant> sent_at_;  // when the outstanding call was sent
   instant next_call_at_{instant::min()};
   std::optional<arbiter::record> next_write_;
   std::string failure_;

@@ -97,12 +97,12 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
   std::string decode_for(actor_kernel::endpoint& receiver) noexcept override {
-    // A message for a path or a key does not name the actor that has got it.
+    // A message that was sent to a path or a key lacks its receiver's exact address, so get that from `receiver`.
     const actor_address& address =
         receiver.incarnation() == to_->address.incarnation ? to_->address : address_of(receiver);
     const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, queued_at};
     const auto failure = to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
-    is_used_ = failure != delivery_failure::unhandled;  // that is found before the content is read
+    is_used_ = failure != delivery_failure::unhandled;  // `unhandled` is detected before the content is read
     if (!failure) return {};
     if (failure == delivery_failure::undecodable && scope.failure().empty()) {
       actor_kernel::decoding_scope::set_failure("its decoder has rejected the content");
@@ -136,7 +136,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
   }
 
-  /// The result is valid until this thread's next call. It is reused, because its strings would cost an allocation.
+  /// The result is valid until this thread's next call. The object is reused to avoid allocating its strings.
   [[nodiscard]] const actor_address& address_of(const actor_kernel::endpoint& receiver) const {
     thread_local actor_address address;
     address.node = to_->address.node;
@@ -146,7 +146,7 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   }
 
   const std::shared_ptr<const destination> to_;
-  std::string content_;  // a string, because a few bytes need no allocation in it
+  std::string content_;  // a string, for its small-buffer optimisation
   const bool has_credit_;
   bool is_used_{false};
 };

@@ -12,10 +12,11 @@
 
 namespace muster::cluster {
 
-/// Hands the messages from other nodes to their receivers. Users' codecs may be slow, so a message enters the mailbox
-/// as bytes and is decoded in the receiver's turn. If there is no such turn, the actor /system/cluster/decoder stands
-/// in: for the answer to a thread's `ask`, and to release the `reply_to` in a dead letter. Thread-safe. Internal to
-/// this folder.
+/// Delivers the messages from other nodes to local actors. Users' codecs may be slow, so a message enters the mailbox
+/// as bytes and is decoded in the receiver's turn. Thread-safe. Internal to this folder.
+///
+/// Two kinds of message get no such turn, so the actor /system/cluster/decoder decodes them: the answer to an `ask`
+/// made outside an actor, and a dead letter whose `reply_to` must be released.
 class arrivals final : public std::enable_shared_from_this<arrivals> {
  public:
   /// `codecs` may be null. Fails if the system is shutting down.
@@ -25,8 +26,9 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// The state shared by all messages of one type from one node to one actor.
   struct destination;
 
-  /// Returns null for a message that is not decoded in its receiver's turn: use `decode_here`. `link` carries the
-  /// report of a failure in that turn. Without one, the node's actor gets `node_input::undelivered` for `old_peer`.
+  /// Returns null if messages of this type are not decoded in their receiver's turn; use `decode_here` for those. A
+  /// failure in that turn is reported to the sender over `link`. If `link` is null, the node's actor gets a
+  /// `node_input::undelivered` that names `old_peer` instead.
   [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
                                                                   std::shared_ptr<peer_link> link,
                                                                   actor_node old_peer = {}) const;
@@ -41,7 +43,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
                                                             byte_view content) const;
   /// Delivers a message that has arrived without a link, using `offer` or `decode_here`.
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, const delivery& incoming) const;
-  /// Another node asks to stop this actor.
+  /// Stops a user actor at the request of another node.
   void stop(const actor_address& target, stop_when when) const;
 
   [[nodiscard]] actor_kernel::kernel_state& kernel() const noexcept { return *kernel_; }
@@ -62,7 +64,8 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   const std::shared_ptr<node_state> state_;
   const std::shared_ptr<const inbound_codecs> codecs_;
   const any_ref decoder_actor_;
-  const std::shared_ptr<std::atomic<std::size_t>> dead_bytes_;  // of the dead letters that wait for `decoder_actor_`
+  // The total size of the dead letters that wait for `decoder_actor_`.
+  const std::shared_ptr<std::atomic<std::size_t>> dead_bytes_;
 };
 
 /// Returns a placeholder type for a message of which only the name is known. It lives as long as the process. Peers can

@@ -17,7 +17,7 @@ struct certificate_status {
 
   verdict found{verdict::valid};
   std::string message{};      ///< the certificate at fault and the remedy; empty if the chain is valid
-  std::int64_t expires_s{0};  ///< the earliest end of validity in the chain, in seconds since 1970
+  std::int64_t expires_s{0};  ///< the earliest expiry in the chain, in seconds since 1970
 
   [[nodiscard]] bool is_usable() const noexcept { return found == verdict::valid || found == verdict::expiring; }
 };

@@ -9,12 +9,13 @@
 
 namespace muster::cluster {
 
-/// One attempt to connect to an address that may have several endpoints. It decides which endpoints a transport tries,
-/// and whether their failures count as a refusal (`transport_receiver::handle_connection_refused`).
+/// Plans one attempt to connect to an address that may have several endpoints. It decides which endpoints a transport
+/// tries, and whether their failures count as a refusal (`transport_receiver::handle_connection_refused`).
 ///
-/// Not every endpoint leads to the member. Each machine with Docker has 172.17.0.1, so there the caller finds itself,
-/// a neighbour on its own machine, or a closed port. Without TLS a transport cannot tell who has accepted a connection.
-/// But if the member was ever reached, then at an endpoint that has accepted one. So only those endpoints count.
+/// Not every endpoint leads to the member. For example, each machine with Docker has 172.17.0.1, where the caller
+/// reaches itself, another process on its own machine, or a closed port. Without TLS, a transport cannot tell which
+/// process has accepted a connection. But the member can only have been reached at an endpoint that has accepted a
+/// connection before, so only refusals from those endpoints count.
 class dial_plan {
  public:
   struct endpoint {
@@ -24,13 +25,13 @@ class dial_plan {
   };
   enum class failure : std::uint8_t {
     refused,
-    somebody_else,  ///< this process has answered, or one whose certificate has another name
+    somebody_else,  ///< the endpoint leads back to this process, or to one whose certificate has another name
     no_answer,      ///< any other failure
   };
 
   explicit dial_plan(std::vector<endpoint> endpoints) : endpoints_{std::move(endpoints)} {
-    // A member that also has an endpoint on another machine is probably there. So the endpoints on this machine come
-    // last, and new ones are left out once another machine has accepted a connection.
+    // A member that has an endpoint on another machine probably runs there, so try the local endpoints last. Once a
+    // remote endpoint has accepted a connection, skip the local endpoints that never have.
     for (std::size_t index = 0; index < endpoints_.size(); ++index) {
       if (!endpoints_[index].is_on_this_machine) order_.push_back(index);
     }
@@ -57,8 +58,8 @@ class dial_plan {
     has_silent_endpoint_ = has_silent_endpoint_ || kind == failure::no_answer;
   }
 
-  /// True if every endpoint that has ever accepted a connection now refuses. If none has, then all must refuse, except
-  /// those at which another process answers.
+  /// True if every endpoint that has ever accepted a connection now refuses. If no endpoint has ever accepted one, all
+  /// endpoints must refuse, except those at which the wrong process answers.
   [[nodiscard]] bool is_refused() const noexcept {
     if (accepted_count_ != 0) return refusal_count_ == accepted_count_;
     return position_ == order_.size() && refusal_count_ != 0 && !has_silent_endpoint_;
@@ -67,7 +68,7 @@ class dial_plan {
  private:
   std::vector<endpoint> endpoints_;
   std::vector<std::size_t> order_;  // indexes into `endpoints_`
-  std::size_t position_{0};         // in `order_`
+  std::size_t position_{0};         // an index into `order_`
   std::size_t accepted_count_{0};
   std::size_t refusal_count_{0};
   bool has_silent_endpoint_{false};

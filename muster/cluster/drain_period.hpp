@@ -13,14 +13,15 @@
 
 namespace muster::cluster {
 
-/// The period between a node's decision to leave and the announcement of its leave. During this period, peers can still
-/// get answers from actors that they found earlier, and this node's last messages arrive before the news that it has
-/// left. Internal to this folder.
+/// Tracks the period between a node's decision to leave and the announcement of its leave. During this period, peers
+/// can still get answers from actors that they found earlier, and this node's last messages arrive before the news that
+/// it has left. Internal to this folder.
 ///
-/// The period ends after a silence of length `quiet`, or at the latest after `timeout`. This node's asks and all
-/// answers do not break the silence, because the node waits for those afterwards. But a silent peer may just be
-/// stalled. So the node asks its peers to confirm that they have seen the withdrawal of this node's registrations.
-/// Silence does not end the period while a confirmation is missing.
+/// The period ends when there has been no traffic for `quiet`, or at the latest after `timeout`. Outgoing asks and
+/// answers in either direction do not count as traffic, because the node waits for them afterwards.
+///
+/// A silent peer may just be stalled. So the node asks its peers to confirm that they have seen the withdrawal of its
+/// registrations. While a confirmation is missing, only the timeout ends the period.
 class drain_period {
  public:
   drain_period(duration quiet, duration timeout, instant now, instant last_message)
@@ -36,7 +37,8 @@ class drain_period {
   /// Returns whether the peer's confirmation was outstanding.
   bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
   void handle_sent(instant now) { restart_silence(now); }
-  /// A request that comes too late is not lost: its caller learns that it is safe to repeat.
+  /// Records an incoming request. This never sets `has_late_message`, because the sender of a late request learns that
+  /// it is safe to retry.
   void handle_request(instant now) { restart_silence(now); }
   void handle_received(instant now) {
     restart_silence(now);

@@ -10,8 +10,8 @@
 
 namespace muster::cluster {
 
-/// Carries messages and watches between the actors of this node and those of some peers. It is a part of an actor: that
-/// of a member, of its gateway, or of a guest. Internal to this folder.
+/// Carries messages and watches between this node's actors and those of its peers. A member's `node_actor`, its
+/// `gateway_actor` and a guest's actor each own one. Internal to this folder.
 class exchange {
  public:
   using context = actor_context<node_message>;
@@ -28,7 +28,7 @@ class exchange {
   void handle(context& self, const node_input::local_ended& input);
   void handle(context& self, const node_input::recheck_path& input);
 
-  /// Carries out the fields from `link_decisions` to `lost_messages`.
+  /// Carries out the effects in the fields from `ready::link_decisions` to `ready::lost_messages`.
   void apply(context& self, const ready& effects);
 
  private:

@@ -6,17 +6,18 @@
 
 namespace muster::cluster {
 
-/// An endpoint that may pass a guest's messages on to another node. It connects the flow control of the two links
-/// (`links::pace`). Any thread may call it.
+/// The interface of an endpoint that may forward a guest's messages to another node. It propagates backpressure
+/// (`links::pace`) from that node to the guest. Any thread may call it.
 class forwarder {
  public:
   forwarder() = default;
   forwarder(const forwarder&) = delete;
   forwarder& operator=(const forwarder&) = delete;
 
-  /// Destroys the guest's mark when the messages before it have been passed on. That gives the guest new credit.
+  /// Holds the guest's flow control mark until the earlier messages have been forwarded, and then destroys it.
+  /// Destroying a mark gives the guest new credit.
   virtual void queue_mark(std::unique_ptr<actor_kernel::envelope> mark) = 0;
-  /// The other node has given credit for this path.
+  /// Called when the destination node has given new credit for this endpoint's path.
   virtual void handle_credit() = 0;
 
  protected:

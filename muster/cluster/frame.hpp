@@ -12,7 +12,8 @@ namespace muster::cluster {
 
 /// The first byte of every frame.
 inline constexpr std::uint8_t frame_version = 1;
-/// The first byte of an actor frame's payload if a link's packet follows, after the receiver's incarnation (LEB128).
+/// The first payload byte of an actor frame that belongs to a link. The receiving node's incarnation (LEB128) and the
+/// link's packet follow it.
 inline constexpr std::uint8_t link_version = 2;
 /// An upper bound on the size of a frame's header: version, layer, cluster key, length of the name, name, incarnation.
 inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10;
@@ -39,7 +40,7 @@ struct frame_view {
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
 /// Fails with `incompatible` for an unknown version or layer, and with `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);
-/// Whether the frame has a valid header, and its payload is of `link_version`.
+/// Whether the frame has a valid header and belongs to a link (see `link_version`).
 [[nodiscard]] bool is_link_frame(byte_view frame);
 
 }  // namespace muster::cluster

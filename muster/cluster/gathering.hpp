@@ -13,27 +13,29 @@
 
 namespace muster::cluster {
 
-/// Finds the moment at which a node has found its cluster, and has the registrations of all reachable members. Complete
-/// listings, early messages, readiness and hosting all wait for it. It does no I/O. Internal to this folder.
+/// Determines when a starting node has found its cluster and has the registrations of all reachable members. Until
+/// then, its listings are incomplete, its routers buffer messages, it is not ready, and it hosts no singletons or
+/// entities. This class does no I/O. Internal to this folder.
 ///
 ///     joining -> awaits_seeds <-> awaits_members -> done
 ///
-/// The first seed that answers may be a newcomer too, so the others get a moment to name their members. Each member
-/// greets a new peer with the version of its registrations, and the node waits until it has that version. It also
-/// waits for the end of its `membership::seed_wait`.
+/// The first seed that answers may have just started too, so the node waits briefly for the other seeds' member lists.
+/// Each member sends a new peer a *greeting* with the version of its registrations, and the node waits until it has
+/// that version. It also waits for the end of its `membership::seed_wait`.
 class gathering {
  public:
   gathering(const options& settings, std::string_view own_address, instant now);
 
   /// The process at this address has sent its member list.
   void handle_answer(std::string_view address, instant seed_wait_end);
-  /// No answer is to be expected from this address.
+  /// Stops waiting for an answer from the seed at this address.
   void drop_seed(std::string_view address);
   void handle_joined(instant now);
   void handle_reachable(const gossip::origin_id& member);
   void handle_lost(const gossip::origin_id& member) { members_.erase(member); }
   void handle_greeting(const gossip::origin_id& member, gossip::version version);
-  /// Repeats the greeting to late members. Returns true exactly once, when the gathering is complete.
+  /// Updates the stage, and periodically greets the members whose registrations are still missing. Returns true exactly
+  /// once, when the gathering is complete.
   [[nodiscard]] bool advance(gossip::replicator& registrations, instant now);
 
   [[nodiscard]] bool is_done() const noexcept { return stage_ == stage::done; }
@@ -51,14 +53,17 @@ class gathering {
   [[nodiscard]] bool must_wait(const gossip::replicator& registrations, instant now) const;
 
   duration timeout_;
-  std::size_t greetings_left_;  // gossip greets only that many members; with more, the node waits for `timeout_`
+  // How many more members can be tracked. Gossip does not greet each member of a large cluster, so once this reaches 0,
+  // the node simply waits for `timeout_`.
+  std::size_t greetings_left_;
   stage stage_{stage::joining};
   instant first_calls_end_;
   instant seed_wait_end_;
   instant joined_at_{};
   instant next_round_{instant_never};
   std::vector<std::string> seeds_;
-  std::map<gossip::origin_id, std::optional<gossip::version>> members_;  // the version comes with the greeting
+  // The awaited members, each with the version from its greeting once that has arrived.
+  std::map<gossip::origin_id, std::optional<gossip::version>> members_;
 };
 
 }  // namespace muster::cluster

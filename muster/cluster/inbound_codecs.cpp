@@ -10,7 +10,7 @@ error read_missing_answer(byte_reader& reader) {
   using actor_kernel::unanswered_reason;
   const unanswered_reason reason{reader.u8()};
   if (reason == unanswered_reason::refused) {
-    // A later release may know more codes.
+    // A later release may send an error code that this one does not know.
     const int code = reader.u8();
     return {code <= static_cast<int>(errc::unsupported) ? static_cast<errc>(code) : errc::outcome_unknown,
             std::string{reader.string()}, /*has_reached_no_handler=*/!reader.at_end() && reader.u8() == 1};

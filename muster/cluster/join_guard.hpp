@@ -11,15 +11,18 @@
 
 namespace muster::cluster {
 
-/// Keeps a starting node with TLS from forming a second cluster. A seed with which the handshake fails because of a
-/// certificate is running, and may host the singletons. The transport reports its handshakes and its own certificate,
-/// and the node asks whether it may form a cluster. Thread-safe. Decision record 57 has the reasons.
+/// Keeps a starting node with TLS from forming a second cluster. If the handshake with a seed fails because of a
+/// certificate, then that seed is running, and may be hosting the singletons. The transport reports its handshakes and
+/// its own certificate to this object, and the node asks whether it may form a cluster. Thread-safe. Decision record 57
+/// has the reasons.
 class join_guard {
  public:
-  /// The time for the first handshakes. Without it, two starting nodes could join each other just before a third seed
-  /// rejects them both. It is shorter than the first round of calls to the seeds.
+  /// How long a node waits for its first handshakes before it may form a cluster. Without this wait, two starting nodes
+  /// could join each other just before a third seed rejects them both. The wait is shorter than the first round of
+  /// calls to the seeds.
   static constexpr duration first_handshakes_time = std::chrono::milliseconds{200};
-  /// A rejection is forgotten if no call has repeated it for this long, as when the address has left a seed's DNS name.
+  /// A rejection expires unless it recurs within this time. For example, a seed's DNS name may no longer resolve to the
+  /// rejecting address.
   static constexpr duration rejection_lifetime = std::chrono::seconds{30};
 
   /// `retry_interval` is the mean time between a starting seed's calls to the other seeds.
@@ -30,15 +33,15 @@ class join_guard {
   /// The outcome of an attempt to connect. `permission_denied` means that one side has rejected the other's
   /// certificate, and `unavailable` that no process listens.
   void handle_dialed(const std::string& address, const result<void>& outcome, instant now);
-  /// Another node has sent a frame over TLS, so it accepts this node's certificate.
+  /// Records that another node has sent a frame over TLS, which proves that it accepts this node's certificate.
   void handle_accepted();
 
   [[nodiscard]] certificate_status own_certificate() const;
   [[nodiscard]] bool may_form_cluster(instant now) const;
-  /// Why the node forms no cluster, and the remedy. Empty unless an operator has to act.
+  /// Why the node must not form a cluster, and the remedy. Empty unless an operator has to act.
   [[nodiscard]] std::string obstacle(instant now) const;
-  /// Whether the transport must end incoming connections without showing its certificate. Healthy seeds then count
-  /// this node as absent, which is safe because it forms no cluster.
+  /// Whether the transport must close incoming connections without presenting its certificate. Healthy seeds then treat
+  /// this node as absent. That is safe, because this node will not form a cluster.
   [[nodiscard]] bool must_appear_absent() const;
 
  private:
@@ -56,7 +59,8 @@ class join_guard {
     duration lifetime{rejection_lifetime};
     std::map<std::string, rejection> rejections{};  ///< by address; empty unless the node is joining
 
-    /// Two nodes can work together if each trusts only the other's CA.
+    /// A certificate that this node's own CAs reject is still usable once a peer has accepted it: two nodes can work
+    /// together even if each trusts only the other's CA.
     [[nodiscard]] bool is_own_usable() const noexcept {
       return own.is_usable() || (own.found == certificate_status::verdict::untrusted && has_been_accepted);
     }

@@ -4,12 +4,12 @@
 
 namespace muster::cluster {
 
-/// Decides whether messages may be lost after a drain has timed out because they kept arriving. Internal to this
-/// folder.
+/// Decides whether a leaving node must warn of lost messages, after its drain has timed out while messages were still
+/// arriving. Internal to this folder.
 ///
-/// Such messages may only be responses to what the leaving node's own timers keep sending, and then they end when its
-/// actors stop. So a node that shuts down listens for one more quiet period after its actors have stopped. Without that
-/// period, the node must assume that the messages continue.
+/// Those messages may just be responses to messages that this node's own timers keep sending. If so, they end when this
+/// node's actors stop. So during a shutdown, the node listens for one more quiet period after its actors have stopped.
+/// If it does not listen, it must assume that messages are lost.
 class late_senders {
  public:
   /// Begins the quiet period. Returns false if it has already begun.
@@ -20,8 +20,9 @@ class late_senders {
     return true;
   }
   void handle_message() noexcept { may_lose_messages_ = true; }
-  /// A piece of a large message has arrived. At first it may belong to the answer to a last ask. If it belongs to
-  /// another message, `handle_message` follows, or the pieces continue.
+  /// Records a piece of a large message. Pieces in the first half of the quiet period are ignored, because they may
+  /// belong to the answer to a last ask. Any other message is still detected: either `handle_message` follows, or its
+  /// pieces keep arriving.
   void handle_piece(instant now) noexcept { may_lose_messages_ = may_lose_messages_ || now >= pieces_count_from_; }
 
   [[nodiscard]] bool may_lose_messages() const noexcept { return may_lose_messages_; }

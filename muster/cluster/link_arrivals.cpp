@@ -36,7 +36,8 @@ class mark_signal final : public actor_kernel::envelope {
 };
 
 bool is_for_node(std::string_view name) {
-  // The node's actor reports a refused request before it hears that the request's `reply_to` was dropped.
+  // `unanswered_name` goes through the node's actor too. That way the asker learns why its request was rejected before
+  // it learns that the request's `reply_to` was dropped.
   return name == link_notice::control || name == link_notice::undelivered || name == path_question::message_name ||
          name == actor_kernel::unanswered_name || name == link_notice::guest;
 }
@@ -71,7 +72,7 @@ class batch_delivery {
   struct resolved_heading {
     std::shared_ptr<const arrivals::destination> to;  ///< null unless the message is decoded in its receiver's turn
     actor_kernel::endpoint_ptr receiver;
-    bool is_misfit{false};
+    bool is_incompatible{false};
     bool is_answer{false};
   };
 
@@ -83,13 +84,13 @@ class batch_delivery {
   }
   [[nodiscard]] resolved_heading resolve(const links::heading& to) const {
     auto destination = incoming_.destination_of(address_of(to), to.name, link_);
-    return destination ? resolved_heading{std::move(destination), find(to), link_->is_misfit(to.name),
+    return destination ? resolved_heading{std::move(destination), find(to), link_->is_incompatible(to.name),
                                           to.path.starts_with(actor_kernel::ask_path_prefix)}
                        : resolved_heading{};
   }
 
   std::optional<delivery_failure> offer(const resolved_heading& heading, const links::message& item) {
-    if (heading.is_misfit) return refuse_misfit(heading, item);
+    if (heading.is_incompatible) return refuse_incompatible(heading, item);
     if (arrival_ == instant_never) arrival_ = link_->settings().clock.now();
     auto message = arrivals::make_message(heading.to, item.content, item.has_credit, arrival_);
     if (!item.record.empty()) {
@@ -101,7 +102,8 @@ class batch_delivery {
     const auto failure =
         is_too_late(item) ? delivery_failure::stopped : incoming_.offer(heading.receiver.get(), message);
     if (!failure) return std::nullopt;
-    // The peer passes the refusal on to a third node that has asked. The release of the `reply_to` would overtake it.
+    // If the peer has forwarded this request for a third node, it forwards the rejection too. Do not release the
+    // `reply_to` here, because that news would reach the asker before the rejection.
     if (message->request && message->request->origin.get() != &link_->settings().peer) message->handle_passed_on();
     refused_.push_back(std::move(message));
     return failure;
@@ -113,7 +115,8 @@ class batch_delivery {
            (is_of_request(item.record) || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());
   }
 
-  [[nodiscard]] delivery_failure refuse_misfit(const resolved_heading& heading, const links::message& item) const {
+  [[nodiscard]] delivery_failure refuse_incompatible(const resolved_heading& heading,
+                                                     const links::message& item) const {
     if (heading.receiver) {
       heading.receiver->try_fail_ask(
           {errc::incompatible, fmt::format("the answer's type '{}' has different fields on the node '{}'", item.to.name,
@@ -174,7 +177,8 @@ class batch_delivery {
     if (auto* const proxy = link_->leads_to_guest() && !owner ? dynamic_cast<forwarder*>(receiver.get()) : nullptr) {
       return proxy->queue_mark(std::make_unique<mark_signal>(link_, to.path, mark));
     }
-    // The messages for a singleton or an entity may wait outside a mailbox. The sender will repeat its mark.
+    // Messages for a singleton or an entity may be buffered outside a mailbox. While that buffer is full, drop the mark
+    // without giving credit. The sender will repeat the mark.
     if (receiver && !owner && !receiver->has_room()) return;
     auto signal = std::make_unique<mark_signal>(link_, to.path, mark);
     if (owner) static_cast<actor_kernel::cell&>(*owner).signal(std::move(signal));

@@ -7,8 +7,8 @@
 
 namespace muster::cluster {
 
-/// Gives a packet to its link, and puts the messages that are now in order into their mailboxes. It runs on the thread
-/// that has read the packet. Only what concerns the node itself goes to the node's actor, as
+/// Passes a packet to its link, and puts the messages that are now in order into their mailboxes. It runs on the thread
+/// that has read the packet. Only messages for the node itself go through the node's actor, as
 /// `node_input::link_message`. Internal to this folder.
 void receive_packet(const arrivals& incoming, const std::shared_ptr<peer_link>& link, const links::packet& arrived);
 

@@ -26,7 +26,8 @@ actor_address address_at(const actor_node& node, const links::heading& to) {
 
 lost_message to_lost_message(const peer_link& lossy, const links::message& item, dead_letter_reason reason) {
   const peer_link::setup& link = lossy.settings();
-  // If the sender cannot be told that its message was unreadable, this node reports that.
+  // If the lost message is itself a failure report, the peer may never learn of that failure. So report the original
+  // message as a dead letter here.
   if (auto failure =
           item.to.name == link_notice::undelivered ? link_notice::decode_late_failure(item.content) : std::nullopt) {
     return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name),
@@ -106,7 +107,7 @@ void link_keeper::close(const std::shared_ptr<peer_link>& link) {
   if (is_ticking) write(link, link->tick(system_.now()));  // the last acknowledgement
   link->close();
   report_losses(*link);
-  // After a rejoin, the answers to open asks go to this node's old incarnation.
+  // This node has rejoined. Fail its pending asks, because their answers would go to its old incarnation.
   if (link->settings().self != owner_.self) system_.kernel()->handle_unreachable(link->settings().peer);
 }
 
@@ -206,7 +207,7 @@ void link_keeper::tick() {
     return effects.ends_ticks;
   });
   next_tick_ = ticking_.empty() ? instant_never : now + link_tick_interval;
-  // A slow line gets more time for as long as it makes progress.
+  // Extend the deadline of `finish_sending` for as long as a slow connection makes progress.
   if (held_bytes < std::exchange(held_bytes_, held_bytes)) {
     finish_deadline_ = std::max(finish_deadline_, std::min(now + owner_.settings.drain_timeout, finish_limit_));
   }
@@ -234,7 +235,7 @@ void link_keeper::report_losses(peer_link& link) {
   }
 }
 
-// --- the node's own needs ---
+// --- the node's own messages, and leaving ---
 
 void link_keeper::tell(const actor_address& to, std::string_view name, bytes content) {
   const auto link = state_.link_to(to.node);

@@ -35,9 +35,10 @@ class link_keeper {
   link_keeper(actor_system& system, node_state& state, const owner& served)
       : system_{system}, state_{state}, owner_{served} {}
 
-  /// Call it first, with the node's actor.
+  /// Sets the actor that the links wake. Call it before any other function.
   void start(actor_ref<node_message> node) { node_ = std::move(node); }
-  /// Updates `node_state::links`. Gives up the links to members that are unreachable or gone.
+  /// Updates `node_state::links` to match the members. Messages to members that are unreachable or gone are reported as
+  /// lost.
   void handle_members(const member_snapshot& snapshot);
   /// Carries out `link_decisions` and `link_controls`.
   void handle_effects(const ready& effects);
@@ -47,17 +48,19 @@ class link_keeper {
   /// Closes all links.
   void end();
 
-  /// Writes what the link has to send. It calls no user code. Returns true if the node must poll its core and set its
-  /// timer.
+  /// Writes the link's pending packets, without calling user code. Returns true if the node must then poll its core and
+  /// set its timer.
   bool flush(const std::shared_ptr<peer_link>& link);
   void report_losses(peer_link& link);
-  /// Sends the acknowledgements that wait, and tells the core of the traffic. It may be called early.
+  /// Runs the links' timers, sends delayed acknowledgements, and reports the traffic to the owner. It may be called
+  /// before `next_deadline`.
   void tick();
   [[nodiscard]] instant next_deadline() const noexcept { return next_tick_; }
 
   /// Sends a message of the node itself, which may be lost without a report.
   void tell(const actor_address& to, std::string_view name, bytes content);
-  /// Calls `on_done` when all messages of actors are acknowledged or given up, or after `options::drain_timeout`.
+  /// Calls `on_done` when all actor messages have been acknowledged or given up, or after `options::drain_timeout`. The
+  /// timeout is extended while the links make progress.
   void finish_sending(std::function<void()> on_done);
 
  private:
@@ -73,7 +76,7 @@ class link_keeper {
   std::vector<std::function<void()>> on_finished_;
   instant finish_deadline_{};
   instant finish_limit_{};
-  std::size_t held_bytes_{0};  // at the last tick, while `on_finished_` waits
+  std::size_t held_bytes_{0};  // the links' unacknowledged bytes at the last tick; tracked only during `finish_sending`
 };
 
 }  // namespace muster::cluster

@@ -14,8 +14,8 @@ namespace muster::cluster::link_notice {
 
 inline constexpr std::string_view prefix = "muster.link.";
 
-/// These two are sent as a `tell` in an `actor_envelope`, to a path without an actor. So an older node answers an offer
-/// with `undelivered`.
+/// `offer` and `accept` negotiate a link. Each is sent as a `tell` in an `actor_envelope` to `offer_path`, where no
+/// actor lives. So a node that does not support links answers an offer with `undelivered`.
 inline constexpr std::string_view offer = "muster.link.offer";
 inline constexpr std::string_view accept = "muster.link.accept";
 inline constexpr std::string_view offer_path = "/system/cluster/link";
@@ -24,7 +24,8 @@ inline constexpr std::string_view offer_path = "/system/cluster/link";
 inline constexpr std::string_view control = "muster.link.control";
 /// Stops its receiver. The content is a `stop_when`.
 inline constexpr std::string_view stop = "muster.link.stop";
-/// A `links::progress`. Credit has the heading of its mark, which names an actor of the node that sends the credit.
+/// Flow control messages, whose content is a `links::progress`. A credit carries the same path as the mark that it
+/// answers. That path names an actor on the node that sends the credit.
 inline constexpr std::string_view mark = "muster.link.mark";
 inline constexpr std::string_view credit = "muster.link.credit";
 /// A `late_failure`, with the path and incarnation of the failed message.
@@ -32,16 +33,18 @@ inline constexpr std::string_view undelivered = "muster.link.undelivered";
 
 /// A guest's request to its gateway, or the answer (guests/wire.hpp).
 inline constexpr std::string_view guest = "muster.link.guest";
-/// A message name and its shape (shape.hpp), as two strings. It precedes the first such message.
+/// Announces a message type before the first message of that type. The content is two strings: the type's name and its
+/// shape (shape.hpp).
 inline constexpr std::string_view shape = "muster.link.shape";
 inline constexpr std::string_view shape_path = "/system/cluster/shapes";
 
-/// A message had entered its mailbox, but could not be decoded there, or its receiver has stopped.
+/// Reports a message that failed after it had entered its mailbox: it could not be decoded, or its receiver stopped.
 struct late_failure {
   delivery_failure reason{};
   std::string name;
-  std::vector<std::uint64_t> asks;  ///< see `actor_kernel::asks_named_in`
-  bool is_reported{false};          ///< it is a dead letter of the receiving node, so only the asks need to know
+  std::vector<std::uint64_t> asks;  ///< the sending node's asks that must fail; see `peer_link::asks_of_peer`
+  /// The receiving node has already published the dead letter, so the sender only fails `asks`.
+  bool is_reported{false};
   std::string cause{};  ///< why the content could not be read; releases before 0.8.0 neither send nor read it
 
   friend bool operator==(const late_failure&, const late_failure&) = default;

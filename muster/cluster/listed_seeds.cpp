@@ -11,7 +11,7 @@ result<std::string> listed_seeds::start(std::shared_ptr<transport_receiver> rece
   state_.with([&](state& now) {
     now.own_address = *address;
     now.receiver = std::move(receiver);
-    now.last_target = *address;  // so the nodes begin at different places of the list
+    now.last_target = *address;  // so that each node starts at a different place in the list
   });
   return address;
 }

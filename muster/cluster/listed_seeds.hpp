@@ -14,20 +14,22 @@
 
 namespace muster::cluster {
 
-/// Wraps a transport so that one seed stands for a list of addresses that changes, such as the copies of a service. A
-/// frame for that seed goes to a few of the listed nodes that are no members, and the next frame to the next few. A
-/// node never stops calling a seed that is no member, so clusters that have formed apart become one. If the node is
-/// listed itself, it gets the frame back, and so learns that it may start the cluster. Other frames pass through.
+/// Wraps a transport so that one seed stands for a changing list of addresses, such as the instances of a service. Each
+/// frame for that seed goes to a few of the listed nodes that are not members yet, in rotation. Other frames pass
+/// through unchanged.
+///
+/// A node never stops calling a seed that is not a member, so clusters that have formed separately eventually merge. If
+/// the node itself is listed, it receives its own frame, and so learns that it may start the cluster.
 class listed_seeds final : public transport {
  public:
   static constexpr std::size_t targets_max = 4;
 
-  /// These run in the node's actor, and must not block.
+  /// Supplies the list. Its functions run in the node's actor, and must not block.
   struct source {
     std::string seed;  ///< as in `options::seeds`
     /// Returns the current list. If this node is listed, it appears as `own_address`.
     std::function<std::vector<std::string>(const std::string& own_address)> list;
-    /// The ways in which the list may name a member with this address.
+    /// Returns all addresses under which the member at `address` may appear in the list.
     std::function<std::vector<std::string>(const std::string& address)> names_of;
   };
 
@@ -56,13 +58,14 @@ class listed_seeds final : public transport {
   struct state {
     std::string own_address;
     std::shared_ptr<transport_receiver> receiver;             ///< null unless the transport runs
-    std::map<std::string, std::vector<std::string>> members;  ///< `names_of` by address
-    std::set<std::string> called;                             ///< the inner transport may have connections to these
+    std::map<std::string, std::vector<std::string>> members;  ///< each member's address and its `names_of`
+    std::set<std::string> called;  ///< the addresses to which the inner transport may have connections
     std::string last_target;
   };
   struct round {
     std::vector<std::string> targets;
-    std::vector<std::string> finished;  ///< were called earlier, and are now members or gone
+    /// Addresses to disconnect: they now belong to members, or are no longer listed.
+    std::vector<std::string> finished;
   };
 
   send_outcome send_to_listed(channel channel, const shared_frame& frame);

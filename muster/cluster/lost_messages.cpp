@@ -41,11 +41,13 @@ void report_lost(actor_system& system, const lost_message& message) {
                                   message.cause);
   }
   if (message.reason == dead_letter_reason::unsendable && !message.cause.empty()) {
-    // If this was an answer, the asking node has dropped it unread, and does not know which ask it was for.
+    // If the oversized message was an answer, fail its ask from here. The asking node has dropped the answer unread, so
+    // it does not know which ask to fail.
     to->try_fail_ask({errc::limit_exceeded, fmt::format("the answer was rejected: {}", message.cause)});
   }
   if (!message.asks) {
-    // An old host that cannot read a request cannot release its `reply_to` either.
+    // A host with an old release cannot release the `reply_to` of a request that it cannot decode. So fail the ask
+    // here.
     if (message.reason == dead_letter_reason::unhandled && to->stands_for_key()) {
       system.kernel()->handle_unreadable(message.to.path, message.name);
     }

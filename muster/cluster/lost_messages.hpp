@@ -5,8 +5,8 @@
 
 namespace muster::cluster {
 
-/// Makes a dead letter of a message that was sent to another node, and fails the ask whose request it was. Internal to
-/// this folder.
+/// Publishes a dead letter for a message that was sent to another node. If the message was a request, also fails its
+/// ask. Internal to this folder.
 void report_lost(actor_system& system, const lost_message& message);
 
 }  // namespace muster::cluster

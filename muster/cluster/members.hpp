@@ -41,7 +41,7 @@ enum class view_state : std::uint8_t {
   cut_off,  ///< the node has ended, or has no majority
 };
 
-/// A snapshot of all members including this node, unless that is a guest, sorted by name. Immutable and shared.
+/// A snapshot of all members, sorted by name. It includes this node, unless this node is a guest. Immutable and shared.
 struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
@@ -50,11 +50,11 @@ struct member_snapshot {
   /// majority. The receptionist's listings on this node then offer no actors (`refs` is empty).
   bool serves{true};
   std::vector<member> members;
-  bool will_rejoin{false};  ///< the node was forced to leave, and comes back by itself; see `options::rejoin`
+  bool will_rejoin{false};  ///< the node was forced to leave, and will rejoin automatically (`options::rejoin`)
   view_state view{view_state::complete};
-  // Only on a guest:
-  std::string gateway{};         ///< the member from which it has this snapshot
-  std::string why_no_gateway{};  ///< set while its seeds refuse it or are silent
+  // The next two fields are set only on a guest.
+  std::string gateway{};         ///< the name of the member through which the guest is connected
+  std::string why_no_gateway{};  ///< set while all seeds reject the guest or do not answer
 
   [[nodiscard]] const member* find(const actor_node& node) const noexcept;
   [[nodiscard]] std::set<actor_node> reachable_nodes() const;
@@ -73,7 +73,7 @@ struct member_event {
 struct member_news {
   static constexpr std::string_view message_name = "muster.cluster.member_news";
   static constexpr bool skips_dead_letter = true;             ///< no dead letter if the subscriber has just stopped
-  static constexpr bool dies_with_actor = skips_dead_letter;  ///< alias
+  static constexpr bool dies_with_actor = skips_dead_letter;  ///< another name for `skips_dead_letter`
 
   std::shared_ptr<const member_snapshot> now;  ///< the snapshot after `events`
   std::vector<member_event> events;            ///< since the previous message; empty if only the snapshot has changed

@@ -36,7 +36,7 @@ class metrics_text {
   std::string text_;
 };
 
-/// `value` may have any bytes.
+/// Returns `name="value"`. The value is escaped, so it may contain any bytes.
 [[nodiscard]] std::string metric_label(std::string_view name, std::string_view value);
 
 }  // namespace muster::cluster

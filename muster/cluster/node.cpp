@@ -70,14 +70,16 @@ void node::add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figure
 }
 
 std::string_view node::why_not_ready() const {
-  // The phase changes only once the singletons and entities have moved.
+  // Check these flags first, because the phase becomes `leaving` only after singletons and entities have been handed
+  // off.
   const auto current = state();
   if (current->is_shutting_down || current->was_asked_to_leave) return "it is leaving";
   const auto snapshot = members();
   if (snapshot->phase == phase::joining) return "it has not joined its cluster yet";
   if (snapshot->phase != phase::joined) return "it has had to leave its cluster";
   if (!snapshot->serves) return "it does not reach a majority of the members";
-  // A guest that has lost the cluster stays ready, because all other guests have probably lost it too.
+  // A guest that has lost contact with the cluster stays ready. All other guests have probably lost contact too, and
+  // would become unready together.
   if (snapshot->view == view_state::gathering && !is_guest()) return readiness::phrase_of(readiness::need::listings);
   return current->readiness->obstacle();
 }
@@ -160,8 +162,8 @@ result<void> node::set_gossip_interval(any_duration wanted) const {
                 "interval in only one place",
                 ms(interval), self().name, ms(configured));
   }
-  // The membership protocol refuses a removed member for `removed_horizon`, and may then accept it again. Gossip
-  // refuses it for at least ten intervals. So the interval is limited, or gossip would still refuse an accepted member.
+  // Membership rejects a removed member for `removed_horizon`, and may then accept it again. Gossip rejects it for at
+  // least ten intervals. With too long an interval, gossip would still reject a member that membership has accepted.
   if (interval > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "
@@ -233,7 +235,8 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
 
-  // A node with a fixed port may be the only seed of a running cluster, whose members could not reach it.
+  // With an unusable certificate, a node with a fixed port must not form a cluster. It may be the only seed of a
+  // running cluster, whose members could not reach it.
   options.membership.may_form_cluster =
       !state->join_guard || !options.may_be_seed || state->join_guard->own_certificate().is_usable();
   node_parts parts;
@@ -264,7 +267,8 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
     return fail(std::move(spawned).error());
   }
   state->actor.with([&](auto& ref) { ref = *spawned; });
-  (void)state->tell(node_input::wake_up{});  // for the readiness, and for frames that came before the actor
+  // Make the actor check its readiness, and handle the urgent inputs that arrived before it existed.
+  (void)state->tell(node_input::wake_up{});
   system.set_route(std::make_shared<route>(state));
   std::shared_ptr<node> handle = ended_node ? ended_node->handle.lock() : nullptr;
   if (handle) {
@@ -275,10 +279,11 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   state->handle = handle;
   if (ended_node) {
     (void)state->tell(node_input::adopt_listeners{});
-    ended_node->transport = nullptr;  // it may own threads
+    ended_node->transport = nullptr;  // release the old transport, which may own threads
   }
   if (options.rejoin) {
-    // Starting a transport blocks. The spawn fails only if the system is shutting down.
+    // The rejoiner needs a blocking thread, because starting a transport blocks. The spawn fails only if the system is
+    // shutting down.
     const spawn_options as_blocking{.name = fmt::format("cluster/rejoiner-{}", members->self.incarnation),
                                     .threads = actor_threads::blocking};
     (void)system.try_spawn_system<rejoiner>(as_blocking, std::ref(system), state, std::move(options),

@@ -52,23 +52,28 @@ class node {
   void unsubscribe(const actor_ref<member_news>& subscriber) const;
 
   /// Adds a *tenant*, an actor that runs singletons or entities (see tenant.hpp). The tenant must live until the system
-  /// stops. `metrics` calls `figures`, unless that is empty.
+  /// stops. If `figures` is set, `metrics` calls it to get the tenant's metrics.
   void add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures = {}) const;
 
-  /// Empty if the node can work: it has joined and serves, has the registrations, has reached its arbiter once, and has
-  /// not begun to leave. Otherwise a phrase such as "it is leaving".
+  /// Returns why the node is not ready, as a phrase such as "it is leaving", or an empty string if it is ready. A ready
+  /// node has joined, has a majority if it needs one, has the other members' registrations, has reached its arbiter (if
+  /// any) at least once, and has not begun to leave. See also `set_ready`.
   [[nodiscard]] std::string_view why_not_ready() const;
-  /// If a certificate keeps this node from joining: the node at fault, and the remedy. Otherwise empty.
+  /// If a certificate keeps this node from joining, returns a text that names the node at fault and the remedy.
+  /// Otherwise returns an empty string.
   [[nodiscard]] std::string join_obstacle() const;
-  /// Ends the wait of the option `holds_readiness`.
+  /// Declares that the program has finished starting. With `options::holds_readiness`, the node is not ready before
+  /// this call.
   void set_ready() const;
-  /// Internal.
+  /// Internal: the conditions that this node must meet before it is ready.
   [[nodiscard]] cluster::readiness& readiness() const;
-  /// Internal: makes a guest learn the registrations under this key.
+  /// Internal: subscribes a guest to the registrations under this key.
   void follow(const gossip::shared_text& key) const;
-  /// Internal: the keys that begin with `prefix`, in no order. The promise is broken if the node ends first.
+  /// Internal: the keys that begin with `prefix`, unsorted. The future fails with `broken_promise` if the node ends
+  /// first.
   [[nodiscard]] std::future<std::vector<key_count>> keys(std::string prefix) const;
-  /// This node's figures in Prometheus' text format (docs/reference/actor-metrics.md). It waits for no actor.
+  /// This node's metrics in Prometheus' text format (docs/reference/actor-metrics.md). The call does not wait for any
+  /// actor.
   [[nodiscard]] std::string metrics() const;
 
   /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and keeps handling
@@ -81,7 +86,7 @@ class node {
   /// not block. The future holds any exception from the function (which is also logged), or a `refused` exception if
   /// the node has ended. You may ignore the future; never wait for it inside an actor.
   std::future<void> post(std::function<void(registrations&)> callback) const;
-  /// Like `post`, with read access to the node's whole state. A guest has none, so its future fails.
+  /// Like `post`, but gives read access to the `node_core`. A guest has no core, so on a guest the future fails.
   std::future<void> inspect(std::function<void(const node_core&)> callback) const;
   /// The gossip options, which include the limits on registrations.
   [[nodiscard]] const gossip::options& bounds() const noexcept;
@@ -116,7 +121,7 @@ struct attachment {
   std::uint64_t seed{0};
   /// Makes a transport like `over`. Required for `options::rejoin`.
   std::function<result<std::shared_ptr<transport>>()> make_transport{};
-  /// The record that decides which nodes run singletons and entities; may be null.
+  /// Access to the arbiter, whose record decides which nodes run singletons and entities. May be null.
   std::shared_ptr<muster::arbiter::port> arbiter{};
   std::shared_ptr<cluster::join_guard> join_guard{};  ///< the transports report to it; null without TLS
 };

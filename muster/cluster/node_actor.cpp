@@ -20,10 +20,10 @@
 namespace muster::cluster {
 namespace {
 
-/// After inputs of this size, the node polls its core even if more inputs wait. So each poll has little to do.
+/// After this many bytes of input, the node polls its core even if more inputs are queued. This keeps each poll short.
 constexpr std::size_t unpolled_bytes_max = std::size_t{64} * 1024;
-constexpr std::size_t bytes_per_change = 64;    // what a change of a local registration counts as
-constexpr std::size_t bytes_per_message = 512;  // what the effects of a message take besides its content
+constexpr std::size_t bytes_per_change = 64;    // the size counted for each change of a local registration
+constexpr std::size_t bytes_per_message = 512;  // the size counted for each message, besides its content
 
 }  // namespace
 
@@ -205,7 +205,7 @@ void node_actor::handle(context& self, node_input::about_guests& input) {
 void node_actor::handle(context& self, node_input::finish_sending& input) {
   const duration quiet = core_->settings().drain_quiet;
   if (state_->is_shutting_down && quiet < system_.kernel()->stop_times().settled_by - self.now()) {
-    exchange_.links().tick();  // the core must first know of the messages that the actors have still received
+    exchange_.links().tick();  // first report to the core the messages that arrived before the actors stopped
     if (core_->try_listen_for_late_senders(self.now())) return void(self.after(quiet, std::move(input)));
   }
   exchange_.links().finish_sending(
@@ -303,12 +303,12 @@ void node_actor::handle(context& self, node_input::drain& input) {
   } else {
     handle(self, node_input::handed_over{});
   }
-  state_->gateway->handle_leaving();  // the tenants must know of the leave before the guests react to it
+  state_->gateway->handle_leaving();  // last, because the tenants must learn of the leave before the guests react to it
 }
 
 void node_actor::handle(context& self, const node_input::handed_over&) {
   tenant_group_.end();
-  exchange_.links().tick();  // the core must know of the latest messages
+  exchange_.links().tick();  // report the latest traffic to the core first
   core_->handle_drain(self.now(), state_->gateway->has_callers());
   exchange_.paths().handle_leaving();
   if (!is_withdrawing_) withdraw_own();

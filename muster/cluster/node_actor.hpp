@@ -111,7 +111,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.
   void report_dropped_frames(context& self);
   void arm_timer(context& self);
-  /// Tells a joining core whether it may form a cluster, and logs each new reason against that.
+  /// While the node is joining, tells the core whether it may form a cluster. If it may not, logs each new reason.
   void consult_join_guard(context& self);
 
   // The interface `registrations`.
@@ -147,7 +147,8 @@ class node_actor final : public actor<node_message>, private registrations {
   std::vector<std::function<void()>> drain_callbacks_;
   std::vector<std::function<void()>> leave_callbacks_;
   std::shared_ptr<const member_snapshot> members_;
-  std::vector<counted_bytes> unsent_;  // of the messages that the core has got since the last poll
+  // Keeps outgoing messages counted against their send queues until the next poll sends them.
+  std::vector<counted_bytes> unsent_;
   std::size_t unpolled_bytes_{0};
   /// The functions from `node::post` and `node::change` that wait until `is_withdrawing_` is false, in order.
   std::deque<std::function<void(registrations&)>> deferred_callbacks_;

@@ -58,7 +58,7 @@ result<void> node_core::start(instant now) {
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
   out_.new_identity = self_;
-  // The node may know its whole cluster before its first turn.
+  // A node without seeds starts a new cluster, so its listings may be complete before its first turn.
   if (options_.seeds.empty() && options_.membership.may_form_cluster) {
     gathering_.handle_joined(now);
     poll_gathering(now);

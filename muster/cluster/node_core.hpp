@@ -77,13 +77,13 @@ class node_core {
 
   // --- from the driver ---
 
-  /// Prepares a leave. The node refuses new registrations, and the driver withdraws the existing ones. The node sets
-  /// `ready::is_drain_over` when the peers have confirmed the withdrawal and the `drain_period` has been silent for
-  /// `options::drain_quiet`, or after `options::drain_timeout`.
+  /// Prepares a leave. The node rejects new registrations, and the driver withdraws the existing ones. The node sets
+  /// `ready::is_drain_over` when the peers have confirmed the withdrawal and there has been no traffic for
+  /// `options::drain_quiet`, or at the latest after `options::drain_timeout`. See `drain_period`.
   ///
-  /// The quiet time normally starts with this call, because peers may still send to actors that they have found. If
-  /// peers can find no actor here (through a registration or a path router, or as guests), only this node's own
-  /// messages have yet to arrive. Then the quiet time starts earlier, at the last actor message that the node has sent.
+  /// The quiet time normally starts with this call, because peers may still send to actors that they have found. But a
+  /// node without registrations, guests or remote path routers expects no messages, and waits only for its own to
+  /// arrive. Its quiet time starts earlier, at the last actor message that it has sent.
   void handle_drain(instant now, bool has_guests = false);
   /// Call this when a shutdown has stopped the users' actors. If it returns true, wait for `options::drain_quiet`
   /// before the leave; see `late_senders`.
@@ -115,7 +115,7 @@ class node_core {
   /// Removes up to `count_max` registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max) { return gossip_->remove_oldest(count_max); }
   [[nodiscard]] const gossip::replicator& registrations() const noexcept { return *gossip_; }
-  /// The keys that begin with `prefix`, in no order.
+  /// The keys that begin with `prefix`, unsorted.
   [[nodiscard]] std::vector<key_count> keys(std::string_view prefix) const;
   /// The effective options, which may differ from the requested ones.
   [[nodiscard]] const gossip::options& gossip_options() const noexcept { return options_.gossip; }
@@ -124,7 +124,8 @@ class node_core {
 
   // --- from this node's actors ---
 
-  /// Takes the inputs that do not depend on membership. `poll_ready` returns their effects.
+  /// The driver passes inputs that do not depend on membership directly to this object. `poll_ready` returns their
+  /// effects.
   [[nodiscard]] remote_actors& actors() noexcept { return actors_; }
   void handle_watch(const death_watch& watcher, instant now);
   /// The transport refused a frame from `ready::frames`, which carried a message for `recipient`.
@@ -179,7 +180,8 @@ class node_core {
                                                instant now);
 
   // Input.
-  /// Returns false if membership must not see this message; see old_members.cpp.
+  /// Checks a handshake for conflicts between derived names and old releases (see old_members.cpp). Returns false if
+  /// the message must not be passed on to the membership protocol.
   [[nodiscard]] bool screen_handshake(byte_view payload, instant now);
   void handle_gossip(const frame_view& frame, instant now);
   void handle_actors(const frame_view& frame, instant now);
@@ -194,7 +196,7 @@ class node_core {
   void report_drain_over();
   void warn_of_lost_messages();
   void poll_membership(instant now);
-  /// Makes a seed of an old release answer with a refusal.
+  /// Finds out whether a seed runs a release before 0.6.0, by sending a probe that only such a release answers.
   void probe_release(const std::string& seed);
   void poll_gathering(instant now);
   /// Returns true if this node had to rejoin.
@@ -220,12 +222,12 @@ class node_core {
   void report_reachability(const actor_node& node);
   void remove_peer(std::string_view name, member_event_kind kind, instant now);
   [[nodiscard]] known_node_ptr take_peer(std::string_view name, member_event_kind kind);
-  /// Reports as gone each of `departing_` whose registrations have all been removed.
+  /// Reports each node in `departing_` as gone, once all its registrations have been removed.
   void report_departures();
   void expire_stale_peers(instant now);
   /// If the membership protocol knows a member with this name, adds that member as a peer.
   void add_if_member(std::string_view name, instant now);
-  /// Joins again with a new incarnation. It exceeds `refused_incarnation`, up to which peers reject this node.
+  /// Joins again with an incarnation above `refused_incarnation`, the highest one that the peers reject.
   void rejoin(std::uint64_t refused_incarnation, std::vector<std::string> seeds, std::string_view invited_by,
               std::string_view reason, instant now);
   void end(std::string reason, instant now);
@@ -254,8 +256,8 @@ class node_core {
   gathering gathering_{options_, address_, start_time_};
   peer_table peers_;
   bool serves_{true};
-  /// The unreachable members whose work may be taken over. With `keep_majority`, those that membership reports have
-  /// stopped serving.
+  /// The unreachable members whose work may be taken over. With `keep_majority`, the membership protocol reports a
+  /// member for this set only once that member must have stopped serving.
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
   std::set<actor_node> broken_links_;

@@ -14,8 +14,8 @@
 namespace muster::cluster {
 namespace {
 
-/// An operator who sees that a member is unreachable must also see the outcome. So every change except a graceful leave
-/// is a warning, which the default log shows.
+/// Returns the log event for a change of a member. Every change except a graceful leave is a warning, which the default
+/// log shows. So an operator who sees that a member is unreachable also sees whether it returns or is removed.
 event log_entry_of(const member_event& change, const std::string& own_name) {
   event line{severity::info, "member_left"};
   if (change.kind == member_event_kind::unreachable) line = event{severity::warning, "member_unreachable"};
@@ -65,7 +65,7 @@ ready node_core::poll_ready(instant now) {
     poll_gathering(now);
   } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
-  // The pause between two slices leaves time for the inputs that wait.
+  // Gossip applies large changes in slices. Pause between two slices, so that queued inputs are handled too.
   if (gossip_->has_slices()) next_slice_at_ = std::min(next_slice_at_, now + std::chrono::milliseconds{1});
   introduced_.clear();
   if (drain_ && !is_drain_over_reported_ && drain_->is_over(now) && now >= gathering_.calls_seeds_until()) {
@@ -501,8 +501,9 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   out_.news.new_identity = self_;
   actors_.handle_new_incarnation(self_);
   // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
-  // them again. A peer that it does not find is silenced without votes. With `keep_majority` that must wait until the
-  // votes of this node's old incarnation have expired, because the peer may still serve on them.
+  // them again. A peer that it does not find is added to `silenced_` without a vote of the other members. With
+  // `keep_majority`, the votes of this node's old incarnation must expire first, because that peer may still count them
+  // towards its majority.
   const duration reunion_timeout = std::max(
       options_.reunion_timeout, options_.membership.keep_majority ? options_.membership.majority_delay : duration{});
   peers_.for_each([&](const known_node& peer) {

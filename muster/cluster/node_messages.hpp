@@ -120,7 +120,7 @@ struct finish_sending {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> on_done;
 };
-/// A message for a node without links.
+/// An outgoing message for a node whose release does not support links; see old_route.hpp.
 struct remote_tell {
   static constexpr bool may_run_inline = true;
   actor_address to;
@@ -205,7 +205,7 @@ struct leave {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> when_left;
 };
-/// After a `leave`: the open requests are answered, and the answers have arrived.
+/// Continues a `leave` once the pending requests have been answered, and the answers have been delivered.
 struct settled {
   static constexpr bool skips_dead_letter = true;
 };

@@ -7,12 +7,13 @@
 
 namespace muster::cluster {
 
-/// A node's name is a *stem*, which a mark and a random suffix may follow. No name that a user gives has such a mark.
-/// So the processes that share one certificate have different names, and none has a name of another certificate.
+/// A node's name is a *stem*, optionally followed by one of these marks and a random suffix. The suffix gives different
+/// names to processes that share a certificate. Names chosen by users cannot contain a mark, so a generated name never
+/// equals the name in another certificate.
 
-inline constexpr char derived_mark = '+';  ///< a member, as in "till+3fa9c1"
-inline constexpr char guest_mark = '~';    ///< a guest
-/// A certificate with the name "guest/tools" is only for guests, whose stem is "tools".
+inline constexpr char derived_mark = '+';  ///< marks a member's name derived from its certificate: "till+3fa9c1"
+inline constexpr char guest_mark = '~';    ///< marks a guest's name
+/// Marks a certificate that only guests may use. For example, "guest/tools" allows guests with the stem "tools".
 inline constexpr std::string_view guest_certificate_prefix = "guest/";
 
 [[nodiscard]] constexpr bool is_derived_name(std::string_view name) noexcept {
@@ -23,7 +24,8 @@ inline constexpr std::string_view guest_certificate_prefix = "guest/";
 }
 [[nodiscard]] std::string_view stem_of(std::string_view name) noexcept;
 
-/// Whether the holder of a certificate may be the node `name`. Without TLS, `certificate_name` is empty and allows all.
+/// Whether the holder of a certificate may use the node name `name`. Without TLS, `certificate_name` is empty, and
+/// every name is allowed.
 [[nodiscard]] bool allows_name(std::string_view certificate_name, std::string_view name) noexcept;
 
 /// Like `actor_kernel::check_name`, but allows a mark and a suffix.

@@ -46,7 +46,7 @@ struct node_state {
 
   std::string address;
   std::shared_ptr<cluster::transport> transport;       ///< only for the node's actor; the next join releases it
-  std::weak_ptr<cluster::transport> shared_transport;  ///< the same, for any thread
+  std::weak_ptr<cluster::transport> shared_transport;  ///< `transport`, for use from any thread
   std::weak_ptr<actor_kernel::kernel_state> kernel;
   std::shared_ptr<const inbound_codecs> codecs;   ///< may be null
   gossip::options gossip_options;                 ///< the gossip options at the time of joining
@@ -82,7 +82,7 @@ struct node_state {
   std::atomic<bool> was_asked_to_leave{false};
   std::shared_ptr<cluster::readiness> readiness;    ///< shared with the earlier nodes of this actor system
   std::shared_ptr<cluster::join_guard> join_guard;  ///< null without TLS
-  /// Null unless the links of this state lead from a member to the other members.
+  /// Set only in a member's own state. Null in the state of a guest or of a `gateway_actor`.
   std::shared_ptr<guests::gateway> gateway;
 
   struct figures {
@@ -95,7 +95,7 @@ struct node_state {
 
   /// Initialises the fields that are derived from the arguments.
   void configure(const actor_system& system, const options& settings, std::shared_ptr<const inbound_codecs> decoders);
-  /// The link to a member, or null. The first function takes any incarnation.
+  /// Returns the link to a member, or null. The overload that takes a name matches any incarnation.
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const std::string& name) const;
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& member) const;
 

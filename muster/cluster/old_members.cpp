@@ -1,5 +1,5 @@
-// Keeps a node with a derived name out of a cluster with a member of a release before 0.6.0, which would drop all its
-// frames. See "Names" in docs/internals/protocols/cluster.md.
+// Keeps a node with a derived name (node_names.hpp) from joining while any member runs a release before 0.6.0. Such a
+// member would drop all of that node's frames. See "Names" in docs/internals/protocols/cluster.md.
 
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_names.hpp"
@@ -11,7 +11,7 @@ namespace {
 /// No release supports these versions. An old release answers with a rejection, and a current one ignores the probe.
 constexpr membership::version_range probed_versions{.min = 255, .max = 255};
 
-/// A handshake has the version 0.
+/// Decodes the payload if it is a membership handshake, which always has the version byte 0.
 std::optional<membership::message> handshake_in(byte_view payload) {
   if (payload.empty() || payload.front() != 0) return std::nullopt;
   auto decoded = membership::decode(payload);
@@ -39,7 +39,8 @@ bool node_core::screen_handshake(byte_view payload, instant now) {
   if (const auto* const refusal = std::get_if<membership::refused>(&message->body);
       refusal != nullptr && refusal->reason == membership::refusal::no_common_version && is_derived_name(self_.name) &&
       message->from.to == own_incarnation) {
-    // A process that has already been a member keeps trying, because no operator is watching a rejoin.
+    // On a first join, give up permanently: `has_lost_name_` prevents a rejoin. A process that has already been a
+    // member keeps trying, because no operator is watching a rejoin.
     has_lost_name_ = options_.membership.has_just_started && counters_.rejoins == 0;
     handle_abort(
         fmt::format("the member at {} runs a release before 0.6.0, which refuses the derived name '{}'; upgrade "
@@ -64,7 +65,7 @@ bool node_core::screen_handshake(byte_view payload, instant now) {
     if (release == peer_release::old) old_member = &peer;
     if (release != peer_release::unknown || !is_reachable(peer.node) || broken_links_.contains(peer.node)) return;
     knows_all = false;
-    actors_.offer_link(peer.node, now);  // the answer comes before the newcomer calls again
+    actors_.offer_link(peer.node, now);  // the answer reveals the peer's release before the joining node retries
   });
   if (old_member == nullptr) return knows_all;
   const membership::refused refusal{

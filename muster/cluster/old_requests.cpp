@@ -11,8 +11,8 @@ namespace {
 
 using actor_kernel::ask_path_prefix;
 
-/// `message::write_ref` writes the node after the path and the actor's number, and `cluster::write_address` before
-/// them.
+/// Whether `node` is encoded next to a path, given the bytes `before` and `after` that path. `message::write_ref`
+/// writes the node after the path and the actor's number; `cluster::write_address` writes it before them.
 bool stands_beside_path(const actor_node& node, byte_view before, byte_view after) {
   byte_reader ref{after};
   (void)ref.u64();
@@ -30,7 +30,7 @@ std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& as
   const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
   std::vector<std::uint64_t> numbers;
   for (auto at = text.find(ask_path_prefix, 1); at != text.npos; at = text.find(ask_path_prefix, at + 1)) {
-    // Such a path is short, so one byte before it gives its size.
+    // An ask's path is short, so its length prefix is a single byte.
     const std::string_view path = text.substr(at, content[at - 1]);
     if (path.size() <= ask_path_prefix.size()) continue;
     std::uint64_t number = 0;

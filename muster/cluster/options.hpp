@@ -19,7 +19,7 @@ class known_node_pool;
 // The allowed range of `options::frame_bytes_max`.
 inline constexpr std::size_t frame_bytes_least = 4096;
 inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
-// The lowest value of the two limits on the backlogs of guests.
+// The minimum for `options::guest_backlog_bytes_max` and `options::guest_backlog_total_bytes_max`.
 inline constexpr std::size_t guest_backlog_bytes_least = std::size_t{1024} * 1024;
 // The allowed range of `options::arbiter_lease`.
 inline constexpr std::chrono::seconds arbiter_lease_least{1};
@@ -53,9 +53,10 @@ struct options {
   /// Limits the incoming frames that wait for the node's actor. Above the limit, links pause. Other frames are dropped,
   /// and the event `frames_dropped` gives their number. A part of the limit is reserved for membership frames.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
-  std::size_t watches_per_node_max{100'000};                ///< between this node and one other, in each direction
-  duration gap_timeout{std::chrono::milliseconds{200}};     ///< how long an old node's message waits for a gap
-  std::size_t gap_frames_max{4096};                         ///< how many messages of one node may wait like that
+  std::size_t watches_per_node_max{100'000};  ///< between this node and one other, in each direction
+  /// How long an out-of-order message from a node without links waits for the missing earlier messages.
+  duration gap_timeout{std::chrono::milliseconds{200}};
+  std::size_t gap_frames_max{4096};                         ///< the limit on such out-of-order messages from one node
   std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};  ///< the limit for their total size
   duration watch_retry{std::chrono::milliseconds{500}};     ///< the delay before resending an unconfirmed watch
   /// A watched actor counts as terminated if its node stays unknown for this long.
@@ -73,8 +74,9 @@ struct options {
   /// creates its own records.
   known_node_pool* known_nodes{nullptr};
 
-  /// If the node is forced to leave, the actor system joins again by itself, unless another process has taken the name.
-  /// It waits 0.5 s, and twice as long after each attempt that has failed or lasted less than a minute; at most 30 s.
+  /// If the node is forced to leave, the actor system rejoins automatically, unless another process has taken its name.
+  /// The first attempt comes after 0.5 s. The delay doubles, up to 30 s, each time that an attempt fails or the new
+  /// node lasts less than a minute.
   bool rejoin{false};
 
   /// With an arbiter: how long singletons and entities keep running without an answer from it. The other nodes wait a
@@ -87,28 +89,29 @@ struct options {
   bool has_links{true};
   /// For tests of upgrades: if false, the node exchanges actor messages as release 0.4.0 does.
   bool has_records{true};
-  /// Names the arbiter's record, so that members can compare it. `join` sets it.
+  /// Identifies the arbiter's record, so that members can check that they all use the same one. `join` sets it.
   std::string arbiter_record{};
-  /// Up to this many peers, a node opens its link to each at once, so that no first message waits for that. Beyond
-  /// it, most links would only cost sockets and heartbeats.
+  /// With at most this many peers, a node opens its links in advance, so that a first message need not wait for a
+  /// connection. With more peers it opens them on demand, because most would only cost sockets and heartbeats.
   std::size_t eager_links_max{16};
-  /// A node that has joined waits this long for a silent member's registrations, and five times as long for those that
-  /// are on their way. Then its listings count as complete.
+  /// How long a node that has joined waits for the registrations of a member that does not answer. It waits five times
+  /// as long if a transfer is in progress. After that, its listings count as complete.
   duration gather_timeout{std::chrono::seconds{2}};
-  /// The node's address outlasts its process, so a running cluster may have it as a seed. Unless an established
-  /// member answers, such a node waits 1.5 s before it hosts actors and before its listings count as complete.
+  /// True if the node keeps its address across restarts, so that a running cluster may have it as a seed. Unless an
+  /// established member answers, such a node waits 1.5 s before it hosts actors and before its listings count as
+  /// complete.
   bool may_be_seed{false};
   /// The node is not ready until the program calls `node::set_ready`. Until then it takes no singleton or entity from
   /// another host.
   bool holds_readiness{false};
-  /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is no member. Its name gets a
-  /// random suffix. See docs/guide/guests.md.
+  /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is not a member. Its name gets
+  /// a random suffix. See docs/guide/guests.md.
   bool guest{false};
   /// How many guests may be connected to this member. With 0 it admits none, but its actors still answer the guests of
   /// other members.
   std::size_t guests_max{2000};
-  /// These limit the unhandled messages on this member, of each guest and of all guests. Further messages wait at their
-  /// guests.
+  /// Limits on the size of guests' unhandled messages on this member: for each guest, and for all guests together.
+  /// Above a limit, further messages stay queued on the guest.
   std::size_t guest_backlog_bytes_max{std::size_t{32} * 1024 * 1024};
   std::size_t guest_backlog_total_bytes_max{std::size_t{256} * 1024 * 1024};
 };

@@ -17,17 +17,20 @@
 namespace muster::cluster {
 namespace {
 
-/// Limits a link's messages to a number that the node's actor can turn into dead letters without missing a probe.
+/// Limits the number of messages that a link holds. The node's actor must be able to turn them all into dead letters
+/// without missing a probe.
 constexpr std::size_t held_count_max = 200'000;
 /// Spare capacity, so that concurrent senders that have all passed the check for room can all send.
 constexpr std::size_t spare_count = 1024;
-/// Notices may exceed the bounds by these factors.
+/// Link notices may exceed the link's limits on bytes and messages by this factor.
 constexpr std::size_t notice_factor = 2;
 /// After this many packets the node's actor looks at its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
-/// A guest that waits for room stays within half of a member's default `guests::quota`, so that its link keeps flowing.
+/// The backlog at which a guest applies backpressure to its senders. It is half of a member's default `guests::quota`,
+/// so that the member does not stall the link.
 constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
-/// A member of 0.6.0 stalls a guest's link beyond this many messages. Later ones always name a capacity to a guest.
+/// The capacity that a guest assumes if a credit reports none. Only members that run 0.6.0 send a guest such a credit,
+/// and they stall its link beyond this many messages.
 constexpr std::uint64_t old_member_capacity = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
@@ -50,7 +53,8 @@ void add_mark(links::sender& out, links::heading to, const std::optional<links::
   out.add({to, links::encode(*mark)}, {});
 }
 
-/// A receiver answers such a packet if it is a probe, but reports no gap. So the sender neither gives up nor resends.
+/// Returns the packet without its messages, for a guest whose quota is exhausted. The receiver still answers it if it
+/// is a probe, but reports no gap. So the sender neither gives up nor resends.
 links::packet without_body(const links::packet& arrived) {
   links::packet out{.epoch = arrived.epoch, .round = arrived.round, .oldest = arrived.oldest, .number = arrived.oldest};
   out.wants_ack = arrived.wants_ack;
@@ -161,7 +165,7 @@ peer_link::outcome peer_link::check_room(const actor_address& to) {
     if (!locked.is_reachable) return outcome::unreachable;
     if (locked.current == mode::old_peer) return outcome::old_peer;
     cores& parts = cores_of(locked);
-    // Leave room for the largest message, unless that alone fills the link.
+    // Leave room for the largest message, but at most half of the link's capacity.
     const std::size_t next_bytes = std::min(setup_.message_bytes_max, setup_.held_bytes_max / 2);
     if (parts.out.held_bytes() + next_bytes > setup_.held_bytes_max ||
         parts.out.held_count() + spare_count > held_count_max) {
@@ -226,8 +230,8 @@ void peer_link::handle_credit(std::string_view path, links::progress credit) {
 }
 
 bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
-  // Only a type that this node knows can have a mismatch, which bounds `misfits_`.
-  return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && misfits_.emplace(name).second;
+  // Only a type that this node knows can be incompatible, which bounds `incompatible_types_`.
+  return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && incompatible_types_.emplace(name).second;
 }
 
 std::vector<std::uint64_t> peer_link::asks_of_peer(byte_view content,
@@ -298,7 +302,7 @@ peer_link::effects peer_link::tick(instant now) {
     out.has_timed_out = has_timed_out;
     out.traffic = std::exchange(locked.traffic, {});
     out.traffic.is_sending = locked.traffic.is_sending = out.traffic.is_sending && !parts.out.is_idle();
-    // A link that has just carried messages will probably carry more.
+    // Keep ticking a link that has just carried messages, because it will probably carry more.
     const bool is_quiet = out.traffic.sent == 0 && out.traffic.received == 0 && !out.traffic.is_receiving &&
                           parts.out.is_idle() && !parts.in.owes_ack();
     out.ends_ticks = is_quiet || locked.current == mode::closed;

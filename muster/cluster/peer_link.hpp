@@ -28,9 +28,9 @@ namespace muster::cluster {
 
 class inbound_codecs;
 
-/// The link between this incarnation and one incarnation of a peer, for all threads. Senders add their messages, and
-/// the thread that reads a packet delivers its messages. The node's actor writes the packets and decides when to give
-/// up; see `link_keeper`. Internal to this folder.
+/// The thread-safe link between this node's incarnation and one incarnation of a peer. Senders add their messages on
+/// their own threads, and the thread that reads a packet delivers that packet's messages. The node's actor writes the
+/// packets and decides when to give up; see `link_keeper`. Internal to this folder.
 class peer_link final : public std::enable_shared_from_this<peer_link> {
  public:
   struct setup {
@@ -39,12 +39,12 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     std::string address;
     std::uint64_t cluster_key{0};
     std::size_t held_bytes_max{0};
-    std::size_t message_bytes_max{0};  ///< outgoing
-    std::size_t batch_bytes_max{0};    ///< incoming
+    std::size_t message_bytes_max{0};  ///< the limit for an outgoing message
+    std::size_t batch_bytes_max{0};    ///< the limit for an incoming batch
     duration timeout{};
     actor_executor& clock;                         ///< unused once the link is closed
-    std::shared_ptr<const inbound_codecs> codecs;  ///< for the shapes; may be null
-    /// Makes the node's actor call `flush`. It may do so on the calling thread.
+    std::shared_ptr<const inbound_codecs> codecs;  ///< supplies the shapes of message types; may be null
+    /// Makes the node's actor call `flush`. That actor may run inline, on the calling thread.
     std::function<void(std::shared_ptr<peer_link>)> wake;
     std::unique_ptr<guests::quota> quota{};  ///< null unless the peer is a guest
   };
@@ -52,7 +52,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     accepted,
     full,
     unreachable,
-    old_peer,  ///< the peer has no links; see old_route.hpp
+    old_peer,  ///< the peer's release does not support links; see old_route.hpp
   };
   /// The messages for this peer that `old_route` has queued at the node's actor.
   struct old_queue {
@@ -67,7 +67,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   [[nodiscard]] const setup& settings() const noexcept { return setup_; }
   [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
-  /// True if the link is open, and its peer is of 0.3.0 or 0.4.0. Its requests then have no records.
+  /// True if the link is open and its peer runs 0.3.0 or 0.4.0. Requests on such a link carry no records
+  /// (request_heading.hpp).
   [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
 
   [[nodiscard]] peer_release release() const noexcept { return release_.load(std::memory_order_relaxed); }
@@ -77,11 +78,12 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   // --- senders ---
 
-  /// The message also gets credit if its receiver's pace has some.
+  /// Queues a message. Also sets its `has_credit` if the flow control for its receiver (`links::pace`) has credit left.
   [[nodiscard]] outcome send(links::message item, const links::ordering& order);
   /// Sends a `link_notice`. Notices have reserved capacity, and are accepted even if the peer is unreachable.
   outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
-  /// From the first call on, the link follows the pace of this actor. The result is `accepted` if there is room.
+  /// Returns `accepted` if there is room for a message to this actor. The first call for an actor starts flow control
+  /// (`links::pace`) for it.
   [[nodiscard]] outcome check_room(const actor_address& to);
   [[nodiscard]] std::size_t held_bytes() const;
 
@@ -90,25 +92,27 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// The outcome of a batch.
   struct delivered {
     std::vector<links::refusal> refusals{};
-    std::uint64_t count{0};  ///< of all messages but notices
+    std::uint64_t count{0};  ///< the number of messages, not counting link notices
     bool has_tell{false};    ///< see `link_traffic`
     bool has_request{false};
   };
-  /// The packet in a frame, if that is a link's frame from the peer to this incarnation.
+  /// Returns the packet inside `frame`, or nothing if the frame is not an incoming frame of this link.
   [[nodiscard]] std::optional<byte_view> packet_in(byte_view frame) const noexcept;
   /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
   void handle_packet(const links::packet& arrived, const std::function<delivered(byte_view batch)>& deliver);
   void handle_credit(std::string_view path, links::progress credit);
-  /// Only for `deliver`. Returns true if the peer's type of this name is newly found not to fit this node's.
+  /// Compares the peer's shape of a message type with this node's. Returns true the first time that they are found to
+  /// be incompatible. Call it, and `is_incompatible`, only from the `deliver` callback of `handle_packet`.
   bool handle_shape(std::string_view name, std::string_view shape);
-  [[nodiscard]] bool is_misfit(std::string_view name) const { return misfits_.contains(name); }
+  [[nodiscard]] bool is_incompatible(std::string_view name) const { return incompatible_types_.contains(name); }
   /// The numbers of the peer's asks that wait for an answer to this message. `request` may be null.
   [[nodiscard]] std::vector<std::uint64_t> asks_of_peer(byte_view content,
                                                         const actor_kernel::request_record* request) const;
-  /// Fails the peer's asks in a message without a record that has become a dead letter here, because its receiver has
-  /// stopped.
+  /// Tells the peer to fail the asks that wait for an answer to a discarded message. Call it for a message without a
+  /// request record that has become a dead letter here, because its receiver has stopped.
   void report_discarded(const links::heading& to, byte_view content);
-  /// Tells the peer that a message could not be decoded in its receiver's turn. Returns false if it cannot.
+  /// Tells the peer that a message failed after the link had accepted it, for example during decoding in its receiver's
+  /// turn. Returns false if the report cannot be sent.
   bool report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason,
                            const std::string& cause = {});
 
@@ -124,7 +128,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     bool has_losses{false};      ///< call `take_losses`
     bool needs_decision{false};  ///< messages wait for `open` or `fall_back`
     bool starts_ticks{false};    ///< call `tick` from now on
-    // Only from `tick`:
+    // Only `tick` sets the remaining fields.
     bool ends_ticks{false};
     bool has_timed_out{false};
     link_traffic traffic{};
@@ -137,7 +141,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   /// Opens the link, once the peer is known to support links.
   void open(bool has_records);
-  /// The peer has no links. Returns the waiting messages, of which none was sent.
+  /// Switches to `old_route`, because the peer does not support links. Returns the queued messages, none of which has
+  /// been sent.
   [[nodiscard]] std::vector<links::loss> fall_back();
   /// A link to a peer that has become unreachable gives up its messages, and accepts none until the peer is back.
   void set_reachable(bool is_reachable);
@@ -166,15 +171,15 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] effects poll(shared_state& locked, instant now) const;
 
   const setup setup_;
-  const bytes outgoing_prefix_;  // what precedes the packet in a frame
+  const bytes outgoing_prefix_;  // the bytes that precede the packet in a frame
   const bytes incoming_prefix_;
   std::atomic<peer_release> release_{peer_release::unknown};
   old_queue old_queue_;
   std::atomic<bool> lacks_records_{false};  // written under the lock of `state_`
-  /// Held during a delivery, which may send on any link. So it is never taken under `state_`'s lock, nor by the node's
-  /// actor.
+  /// This lock is held during a delivery, which may send on any link. So it must not be taken while `state_` is locked,
+  /// and the node's actor never takes it.
   actor_kernel::guarded<std::monostate> delivery_;
-  std::set<std::string, std::less<>> misfits_;  // under `delivery_`
+  std::set<std::string, std::less<>> incompatible_types_;  // guarded by `delivery_`
   actor_kernel::guarded<shared_state> state_;
 };
 

@@ -26,7 +26,7 @@ class readiness {
     }
     return {};
   }
-  /// Empty if all needs are met.
+  /// Describes the first unmet condition. Empty if all are met.
   [[nodiscard]] std::string_view obstacle() const noexcept {
     for (const need each : {need::listings, need::arbiter, need::program}) {
       if (awaits(each)) return phrase_of(each);

@@ -52,20 +52,21 @@ struct lost_message {
   actor_address to;
   dead_letter_reason reason{};
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
-  /// For a message without `request`: the asks whose `reply_to` it may hold. They are unknown if the receiver has no
-  /// links.
+  /// The asks whose `reply_to` the message may hold; used only if `request` is null. It is nullopt (unknown) if the
+  /// receiving node does not support links.
   std::optional<std::vector<std::uint64_t>> asks{};
-  bool is_reported{false};  ///< it is a dead letter already
+  bool is_reported{false};  ///< the dead letter has already been published
   actor_kernel::request_ptr request{};
   std::string cause{};  ///< why the receiving node has rejected the content; may be empty
 };
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
 
-/// A *current* peer knows derived names and guests (node_names.hpp). Releases before 0.6.0 do not.
+/// A `current` peer runs 0.6.0 or later, and supports derived names and guests (node_names.hpp). An `old` peer does
+/// not.
 enum class peer_release : std::uint8_t { unknown, old, current };
 
-/// This node has learned whether a peer has links.
+/// Reports whether a peer supports links, once this node has found out.
 struct link_decision {
   actor_node node;
   bool has_links{false};
@@ -79,14 +80,14 @@ struct link_control {
   bytes envelope;
 };
 
-/// The messages of actors that a link has carried since its last report.
+/// Summarises the actor messages that a link has carried since its last report.
 struct link_traffic {
   std::uint64_t sent{0};
   std::uint64_t received{0};
   std::uint64_t undelivered{0};
-  bool is_sending{false};    ///< some may not be acknowledged yet
+  bool is_sending{false};    ///< some sent messages may not be acknowledged yet
   bool is_receiving{false};  ///< a part of a large message has arrived
-  // Only users' messages count here, and no answer to an ask does.
+  // These flags cover only users' messages, and exclude answers to asks.
   bool has_sent_tell{false};
   bool has_received_tell{false};
   bool has_received_request{false};

@@ -24,7 +24,7 @@ void registrar::remove(const gossip::shared_text& key, const gossip::entry& entr
 }
 
 void registrar::commit() {
-  // Between two pieces, the node's actor can answer probes.
+  // Commit in pieces, so that the node's actor can answer probes between them.
   constexpr std::size_t piece_steps_max = 1024;
   std::vector<step> all = std::exchange(pending_, {});
   if (all.size() <= piece_steps_max) return commit_piece(std::move(all));

@@ -23,8 +23,8 @@ struct registration_news {
   enum class reach : std::uint8_t {
     reachable,
     unreachable,
-    /// The node has left or was removed, and none of its registrations remains. While many are being removed, it is
-    /// `unreachable`. If it returns, it counts as reachable.
+    /// The node has left or was removed, and none of its registrations remains. If removing them takes several turns,
+    /// the node is `unreachable` until then. If it returns, it counts as reachable.
     gone,
   };
   struct reachability {
@@ -52,9 +52,10 @@ struct registration_news {
   std::optional<closing> closed;
   /// After `closed`: this node has joined again, and has no registrations of its own yet.
   bool reopened{false};
-  /// The state of the view after the changes above are applied. It may repeat the last value.
+  /// Whether the listings are complete once the changes above are applied. It may repeat the last value.
   std::optional<view_state> view{};
-  /// A guest has only the registrations of the keys that it follows. These keys are now complete, or no longer are.
+  /// Set only on a guest, which has registrations only for the keys that it follows. Lists the keys whose listings have
+  /// become complete (true) or incomplete (false).
   std::map<gossip::shared_text, bool> followed_keys{};
 
   [[nodiscard]] bool empty() const noexcept {

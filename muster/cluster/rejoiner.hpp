@@ -9,8 +9,8 @@
 
 namespace muster::cluster {
 
-/// Carries out `options::rejoin`: waits for the end of one node, starts the next if that end was forced, and stops.
-/// Internal to this folder.
+/// The actor that implements `options::rejoin`. It waits for the current node to end. If that node was forced to leave,
+/// it starts a new node, retrying with backoff. Then it stops. Internal to this folder.
 class rejoiner final : public actor<bool> {
  public:
   static constexpr duration delay_min = std::chrono::milliseconds{500};
@@ -37,7 +37,8 @@ class rejoiner final : public actor<bool> {
   prng random_;
 };
 
-/// `try_join`, with the `delay` for the new node's `rejoiner`. `is_rejoin` is true if a `rejoiner` calls it.
+/// Implements `try_join`. `delay` is passed to the new node's `rejoiner`. `is_rejoin` is true if the caller is a
+/// `rejoiner`.
 [[nodiscard]] result<std::shared_ptr<node>> start_node(actor_system& system, options options, attachment dependencies,
                                                        duration delay, bool is_rejoin);
 

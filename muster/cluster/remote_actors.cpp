@@ -88,7 +88,8 @@ void remote_actors::handle_node_removed(const actor_node& node, instant now) {
 void remote_actors::handle_node_dropped(const actor_node& node) {
   if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
     end_watches(node, peer->second);
-    if (options_.has_links) peer->second.kind = peer_kind::unknown;  // it would get a new link
+    // If the node returns, it must negotiate a new link.
+    if (options_.has_links) peer->second.kind = peer_kind::unknown;
     peer->second.is_reachable = false;
     peer->second.retry_at = instant_never;
   }
@@ -257,7 +258,7 @@ void remote_actors::handle_greeting(conversations::iterator peer, const link_gre
 void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records) {
   if (peer->second.kind != peer_kind::unknown) return;
   peer->second.kind = kind;
-  // If a packet has overtaken the greeting, the greeting may never arrive.
+  // If a packet has overtaken the greeting, the greeting may never arrive. So infer the release from `kind`.
   peer_release& release = peer->second.release;
   if (release == peer_release::unknown) release = kind == peer_kind::old ? peer_release::old : peer_release::current;
   out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records, release});
@@ -318,7 +319,7 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
     handle_greeting(peer, decode_link_greeting(told->content), now);
     return {};
   }
-  decide(peer, peer_kind::old, now);  // a node with links sends nothing else without them
+  decide(peer, peer_kind::old, now);  // a peer that supports links would have sent this message over a link
   std::vector<actor_message> messages;
   peer->second.inbox.push(envelope->sequence, std::move(envelope->message), payload.size(), now, messages);
   wake_at(peer->second.inbox.next_deadline());
@@ -535,7 +536,8 @@ void remote_actors::retry(conversations::iterator peer, instant now) {
     if (std::exchange(peer_state.is_offering, false)) offer_link(peer, now);
     return;
   }
-  // A link still holds the earlier copies unless it was given up. So on a slow line, further copies must not fill it.
+  // Back off while nothing is confirmed. A link still holds the earlier copies, unless it has given them up, so
+  // frequent retries would fill a slow link with duplicates.
   const std::size_t count = peer_state.unconfirmed.size() + peer_state.unconfirmed_ends.size();
   const bool is_fruitless =
       peer_state.kind == peer_kind::with_links && count >= std::exchange(peer_state.last_unconfirmed, count);

@@ -22,7 +22,7 @@
 
 namespace muster::cluster {
 
-/// Handles the watches between local and remote actors, and finds out which peers have links. For those that have none,
+/// Handles the watches between local and remote actors, and finds out which peers support links. For peers that do not,
 /// it also carries messages and stop requests. It is a part of `node_core`, which reports member changes to it.
 /// Internal to this folder.
 ///
@@ -96,7 +96,7 @@ class remote_actors {
 
   // --- links ---
 
-  /// Offers a link to the member until it is known whether it has links.
+  /// Offers a link to the member, and repeats the offer until this node knows whether the member supports links.
   void offer_link(const actor_node& node, instant now);
   [[nodiscard]] result<void> handle_link_control(const actor_node& from, byte_view payload, instant now);
   [[nodiscard]] peer_release release_of(const actor_node& node) const;
@@ -133,9 +133,9 @@ class remote_actors {
     explicit conversation(const options& options)
         : kind{options.has_links ? peer_kind::unknown : peer_kind::old}, inbox{options} {}
 
-    peer_kind kind;  ///< while it is unknown, only offers are sent
+    peer_kind kind;  ///< while this is `unknown`, only link offers are sent
     bool is_offering{false};
-    bool has_greeted{false};  ///< the peer
+    bool has_greeted{false};  ///< the peer's `link_greeting` has arrived
     peer_release release{peer_release::unknown};
     bool is_reachable{true};
     std::uint64_t last_sequence{0};  ///< the number of the last payload sent
@@ -146,7 +146,7 @@ class remote_actors {
     std::map<actor_key, watched_state> watched_by;        ///< our actors that the peer watches
     std::map<actor_key, std::uint64_t> unconfirmed_ends;  ///< unconfirmed `ended` notices, with their rounds
     instant retry_at{instant_never};
-    int fruitless_retries{0};         ///< in a row, after which nothing was confirmed
+    int fruitless_retries{0};         ///< consecutive retries without progress; each doubles the delay
     std::size_t last_unconfirmed{0};  ///< the number of unconfirmed requests and notices at the last retry
   };
   using conversations = std::map<actor_node, conversation>;
@@ -165,7 +165,8 @@ class remote_actors {
   void offer_link(conversations::iterator peer, instant now);
   void handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now);
   void decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records = false);
-  /// A packet comes here only if it is malformed, or for no current link. Its sender will repeat it.
+  /// Drops a packet that no link has taken, because it is malformed or its link does not exist. The sender will resend
+  /// it. Fails if the packet is malformed.
   [[nodiscard]] result<void> reject_packet(byte_view payload);
   void dispatch(conversations::iterator from, actor_message& message, instant now);
   void flush_inbox(conversations::iterator peer, instant now);

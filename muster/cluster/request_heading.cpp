@@ -50,7 +50,7 @@ void write_trace(byte_writer& out, const trace_context& trace) {
 
 actor_kernel::trace_ptr read_trace(byte_reader& in) {
   if (in.at_end()) return nullptr;
-  // The elements of a braced list are evaluated in their order.
+  // A braced list is evaluated from left to right, so the fields are read in order.
   trace_context trace{{in.u64(), in.u64()}, in.u64(), in.u8(), std::string{in.string()}};
   return in.failed() ? nullptr : actor_kernel::share(std::move(trace));
 }
@@ -70,7 +70,7 @@ bytes encode_record(const actor_kernel::request_record* request, const actor_ker
 decoded_record decode_record(byte_view input, std::shared_ptr<const actor_node> sender, const actor_node& self,
                              instant now) {
   byte_reader in{input};
-  // A later release may add fields.
+  // Ignore any trailing bytes, because a later release may append fields.
   return {read_request(in, std::move(sender), self, now), read_trace(in)};
 }
 

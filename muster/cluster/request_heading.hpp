@@ -26,7 +26,7 @@ struct decoded_record {
   actor_kernel::request_ptr request{};
   actor_kernel::trace_ptr trace{};
 };
-/// `sender` has encoded the record, and is null if that was this node.
+/// `sender` is the node that encoded the record, or null if this node did.
 [[nodiscard]] decoded_record decode_record(byte_view input, std::shared_ptr<const actor_node> sender,
                                            const actor_node& self, instant now);
 

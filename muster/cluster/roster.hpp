@@ -22,14 +22,15 @@ struct roster {
     actor_node node;
     roster_stamp stamp;
     std::chrono::milliseconds lease{};
-    bool is_evicted{false};  ///< final: the entry gives no more leases, but an earlier lease may still last
+    bool is_evicted{false};  ///< the entry will never give another lease, but an earlier lease may still be valid
 
     friend bool operator==(const entry&, const entry&) = default;
   };
 
-  roster_stamp stamp{};          ///< keeps the values of any two writes apart, even across a replaced arbiter
-  bool is_new{false};            ///< leases from a deleted record may still last
-  bool has_roll_call{false};     ///< an unlisted node asks whether any listed node is alive
+  roster_stamp stamp{};  ///< makes each written value unique, even if the arbiter is replaced
+  bool is_new{false};    ///< the record was just created, so leases from a deleted record may still be valid
+  /// Set by an unlisted node to ask whether any listed node is alive. An active node answers by clearing it.
+  bool has_roll_call{false};
   std::vector<entry> entries{};  ///< the oldest first
 
   friend bool operator==(const roster&, const roster&) = default;

@@ -36,7 +36,8 @@ bool has_room_for_arrival(const node_state& state, std::size_t frame_bytes) noex
   return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;
 }
 
-/// An old member cannot answer a guest, whether that sends a request itself or through this node.
+/// Rejects a guest's message to a member with an old release, which could not answer the guest. This applies both on
+/// the guest itself and on a member that forwards the guest's request.
 result<void> check_for_old_peer(const node_state& state, const peer_link& link,
                                 const actor_kernel::request_record* request) {
   const bool is_for_guest = request != nullptr && request->origin && is_guest_name(request->origin->name);
@@ -92,7 +93,7 @@ std::shared_ptr<peer_link> route::link_to(const actor_node& peer) const {
 }
 
 bool route::has_room(const actor_address& to) const {
-  // If the node cannot be reached, `tell` fails for another reason.
+  // An unreachable node counts as having room, because `tell` then fails for another reason.
   const auto link = link_to(to.node);
   const auto outcome = link ? link->check_room(to) : peer_link::outcome::unreachable;
   if (outcome == peer_link::outcome::old_peer) return old_route::has_room(*state_, *link);
@@ -123,7 +124,7 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   const links::ordering order{kind, actor_kernel::cell::running_here().value()};
   const links::heading heading{to.path, to.incarnation.value(), name};
   const auto* const request = message.request();
-  // An answer carries no trace, because the asker continues its own.
+  // An answer carries no trace, because the asker continues with its own trace.
   const bytes record = encode_record(request, kind == role::answer ? nullptr : message.trace(),
                                      request != nullptr ? link->settings().clock.now() : instant{});
   auto outcome = name == actor_kernel::unanswered_name
@@ -205,7 +206,8 @@ bool frame_receiver::handle_packet(byte_view frame, std::string_view authenticat
   if (!content) return false;
   const auto packet = links::decode_packet(*content);
   if (!packet) return false;
-  // While the node's actor is behind, the packet is not acknowledged. So its sender stops, and sends it again.
+  // If the node's actor is overloaded, drop the packet without acknowledging it. The sender then pauses, and resends
+  // it.
   if (has_room_for_arrival(*state_, /*frame_bytes=*/0)) receive_packet(*arrivals_, link, *packet);
   return true;
 }
@@ -247,8 +249,8 @@ void frame_receiver::handle_line_frame(std::string_view line, bytes frame, std::
 }
 
 bool frame_receiver::wants_pause_after(byte_view frame) const {
-  // Slow the senders early. The frames of nodes without links are still dropped if the node stays behind.
-  // Probes never wait.
+  // Apply backpressure well before the queue is full. If it fills up anyway, frames from nodes without links are
+  // dropped. Only actor frames cause a pause, so probes never wait.
   return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(channel::actors) &&
          state_->arrived_bytes->load(std::memory_order_relaxed) > state_->arrived_bytes_max / 16;
 }

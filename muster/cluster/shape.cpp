@@ -11,7 +11,8 @@ void skip_group(std::string_view& shape) noexcept {
   }
 }
 
-/// The rest of the group is unknown, or the group may end before its counterpart does.
+/// Whether this letter ends the comparison of the current group. '?' means that the rest is unknown. '}' and '>' close
+/// groups that may be shorter than their counterparts.
 bool ends_comparison(char letter) noexcept { return letter == '?' || letter == '}' || letter == '>'; }
 
 }  // namespace

@@ -43,21 +43,21 @@ struct tenant_news {
   // The remaining fields are empty without an arbiter.
   /// The nodes that may be running the work, even if they are in `silenced` or are not members.
   std::set<actor_node> possible_owners{};
-  /// If set, the tenant gets a lease only after it has called this. So a node that is not ready to run any work cannot
-  /// win a partition.
+  /// If this is set, the tenant must call it before it can get a lease. So a node that is not ready to run any work
+  /// cannot win the arbitration in a partition.
   std::function<void()> request_lease{};
   std::string arbiter_obstacle{};  ///< why the arbiter gives no lease, if `lease` is null for that reason
 };
 
 /// Reports that a tenant's message was not delivered, because `node` has no actor at the tenant's path. Messages
-/// between tenants never become dead letters. On a guest, it reports that the node does not know the message.
+/// between tenants never become dead letters. On a guest, it means that `node` does not support the message's type.
 struct tenant_absent {
   static constexpr bool skips_dead_letter = true;
 
   actor_node node;
 };
 
-/// Reports that a message for the path `TENANT/key` on another node has become a dead letter here. It was no request.
+/// Reports that a one-way message to the path `TENANT/key` on another node has become a dead letter on this node.
 struct tenant_lost_tell {
   static constexpr bool skips_dead_letter = true;
 
@@ -66,7 +66,7 @@ struct tenant_lost_tell {
 
 /// A tenant's metrics, for `node::metrics`. A *slot* is the unit in which work moves between nodes.
 struct tenant_figures {
-  std::string_view kind{};  ///< a literal
+  std::string_view kind{};  ///< must point to a string literal
   std::string name{};       ///< if empty, the figures are left out
   std::size_t actors{0};
   std::size_t waiting_messages{0};

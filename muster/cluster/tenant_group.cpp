@@ -125,7 +125,8 @@ void tenant_group::notify_tenants() {
     for (const auto& tenant : tenants_) tenant.tell(update);
     return;
   }
-  // The tenants consent only to the claims of reachable members, so `arbitration_` must see each set that they see.
+  // Tenants consent only to the claims of reachable members. So `arbitration_` must learn every set of reachable
+  // members that the tenants see.
   arbitration_->handle_reachable(update.members->reachable_nodes());
   for (const auto& tenant : tenants_) tenant.tell(with_arbitration(update, std::string{tenant.path()}));
 }

@@ -18,8 +18,8 @@ namespace muster::cluster {
 /// group. Internal to this folder.
 class tenant_group {
  public:
-  /// `arbitrated` is null without an arbiter. Tenants call `on_lease_request` with their path, on any thread; it must
-  /// lead to `handle_lease_request`.
+  /// `arbitrated` is null without an arbiter. Tenants call `on_lease_request` with their path, on any thread. That
+  /// callback must make the node's actor call `handle_lease_request`.
   tenant_group(const node_core& core, const actor_executor& clock, std::unique_ptr<arbitration> arbitrated,
                std::function<void(const std::string&)> on_lease_request) noexcept
       : core_{core},
@@ -40,7 +40,8 @@ class tenant_group {
   void set_holds_readiness(bool holds_readiness);
   /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another;
   /// the caller must then not report it as a dead letter. If the recipient does not exist, the sending tenant gets
-  /// `tenant_absent`, provided that it accepts this message type. It also sends `tenant_lost_tell`.
+  /// `tenant_absent`. For a one-way message to a path below a tenant, that tenant gets `tenant_lost_tell`. A tenant
+  /// gets these reports only if it accepts their types.
   [[nodiscard]] bool handle_lost(const lost_message& message) const;
 
   /// True if a node that wants to leave the cluster must first call `hand_over`.
@@ -57,7 +58,7 @@ class tenant_group {
     return arbitration_ ? arbitration_->next_deadline(clock_.now()) : instant_never;
   }
 
-  // Only with an arbiter.
+  // Call the next four functions only if the node has an arbiter.
   void handle_lease_request(const std::string& tenant_path);
   void handle_answer(const result<arbiter::record>& answer);
   [[nodiscard]] bool has_read_roster() const noexcept { return arbitration_->answered_call() != 0; }
@@ -73,8 +74,9 @@ class tenant_group {
   const actor_executor& clock_;
   const std::unique_ptr<arbitration> arbitration_;
   const std::function<void(const std::string&)> on_lease_request_;
-  // For each tenant that has requested the lease, the first call to the arbiter after that. The tenant waits for its
-  // answer: an older roster may lack a node that has found the tenant absent and taken the work.
+  // For each tenant that has requested the lease, the number of the first call to the arbiter after that request. The
+  // tenant gets no lease until that call is answered. An older roster may lack a node that found the tenant absent
+  // here, and took over its work.
   std::map<std::string, std::uint64_t> first_calls_;
   std::vector<actor_ref<tenant_news>> tenants_;
   std::set<actor_node> refusing_;

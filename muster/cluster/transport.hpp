@@ -25,7 +25,7 @@ enum class channel : std::uint8_t {
 /// A frame that can go to many peers without being copied.
 using shared_frame = std::shared_ptr<const bytes>;
 
-/// A transport may count up to this much more than a frame's size against its limit.
+/// The most overhead that a transport may add to a frame's size when it checks its in-flight limit.
 inline constexpr std::size_t transport_overhead_bytes_max = 512;
 
 enum class send_outcome : std::uint8_t {
@@ -45,18 +45,18 @@ class transport_receiver {
 
   /// `authenticated_name` is the name in the sender's certificate, or empty without one.
   virtual void handle_frame(bytes frame, std::string_view authenticated_name) = 0;
-  /// A frame has come on a *line*, the connection of a guest, which carries frames in both directions. `line` is the
-  /// address for answers.
+  /// Handles a frame from a *line*: a guest's connection, which carries frames in both directions. Send replies to the
+  /// address `line`.
   virtual void handle_line_frame(std::string_view /*line*/, bytes frame, std::string_view authenticated_name) {
     handle_frame(std::move(frame), authenticated_name);
   }
-  /// A line has ended or could not be opened. `reason` is a phrase.
+  /// A guest's connection has closed or could not be opened. `reason` is a phrase for use in an error message.
   virtual void handle_line_ended(std::string_view /*line*/, std::string_view /*reason*/) {}
   /// A connection to this address broke without a graceful close, or an attempt to connect failed. A refused attempt is
   /// reported by `handle_connection_refused` instead.
   virtual void handle_connection_lost(std::string_view address) = 0;
-  /// No process listens at this address: each endpoint at which its node may ever have been reached has refused a
-  /// connection (see `dial_plan`). An answer from the wrong process, such as this one, is no refusal.
+  /// No process listens at this address: the connection was refused at every endpoint at which the node may have been
+  /// reached before (see `dial_plan`). Reaching the wrong process, such as this one, does not count as a refusal.
   virtual void handle_connection_refused(std::string_view address) = 0;
   /// Another process listens at this address, though it may not answer yet. A transport need not report this.
   virtual void handle_connection_accepted(std::string_view /*address*/) {}
@@ -65,8 +65,8 @@ class transport_receiver {
     (void)address;
     (void)frame;
   }
-  /// Whether the receiver is behind with frames like this one. A transport may then leave the further input of that
-  /// connection unread for a moment, which slows the sender.
+  /// Whether the receiver has a backlog of frames of this kind. If so, the transport may briefly stop reading from that
+  /// connection, to apply backpressure.
   [[nodiscard]] virtual bool wants_pause_after(byte_view /*frame*/) const { return false; }
 };
 
@@ -94,7 +94,7 @@ class transport {
   virtual void flush(const std::string& /*address*/, channel) {}
   /// Whether `send` would accept this many bytes now. Thread-safe.
   [[nodiscard]] virtual bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const = 0;
-  /// How much `send` has accepted and not sent yet, for metrics. Thread-safe.
+  /// The number of bytes that `send` has accepted but not sent yet. Thread-safe.
   [[nodiscard]] virtual std::size_t in_flight_bytes(const std::string& /*address*/, channel) const { return 0; }
 
   /// Opens the connection now, so that the first frame need not wait for it. Thread-safe; never blocks.

@@ -57,9 +57,9 @@ struct directory_update {
   /// True if a closed directory accepts registrations again. The earlier local registrations are gone from the cluster;
   /// the receptionist calls `forget_own` and adds them again.
   bool reopened{false};
-  /// The state of the view after the changes above are applied.
+  /// Whether the listings are complete once the changes above are applied.
   std::optional<cluster::view_state> view{};
-  /// On a guest: the keys that are now complete, or no longer are.
+  /// Set only on a guest: the keys whose listings have become complete (true) or incomplete (false).
   std::map<gossip::shared_text, bool> followed_keys{};
 };
 
@@ -103,12 +103,13 @@ class directory {
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// True if the directory accepts registrations now. It can become true before `directory_update::reopened` arrives.
   [[nodiscard]] virtual bool is_open() const { return true; }
-  /// A guest registers nothing, and learns the registrations of a key only after `follow`. Any thread may call these.
+  /// A guest cannot register actors, and learns a key's registrations only after a call of `follow`. Any thread may
+  /// call these two functions.
   [[nodiscard]] virtual bool is_guest() const { return false; }
   virtual void follow(const gossip::shared_text& /*key*/) const {}
-  /// Returns whether the listings are complete before the first update. It is called once, before `attach`.
+  /// Returns the listings' initial state, which holds until an update changes it. It is called once, before `attach`.
   [[nodiscard]] virtual cluster::view_state begin_view() { return cluster::view_state::complete; }
-  /// The receptionist has published complete listings.
+  /// Called when the receptionist has published complete listings.
   virtual void handle_complete_view() {}
   /// Why the listings are not complete, as a phrase. Any thread may call it.
   [[nodiscard]] virtual std::string why_incomplete() const { return {}; }

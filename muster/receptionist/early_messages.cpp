@@ -48,13 +48,15 @@ class early_messages::queue {
            (awaits_receiver_ && !target_->receivers().empty());
   }
 
-  /// Sends the messages that now have a receiver. Returns the receivers, which then have all buffered copies.
+  /// Sends the messages that now have a receiver. Returns the current receivers; no buffered copy is still owed to any
+  /// of them.
   std::vector<any_ref> advance(bool is_last_chance) {
     if (target_ == nullptr) return {};
     round now{.is_gathering = target_->is_gathering(), .is_last = is_last_chance};
     std::vector<any_ref> receivers = target_->receivers();
     now.has_receivers = !receivers.empty();
-    // A local actor that was missing before has registered after the message was sent.
+    // Only newly discovered remote actors get the buffered copies. A new local actor must have registered after the
+    // messages were sent.
     for (const any_ref& receiver : receivers) {
       const bool is_new = receiver.is_remote() && served_.emplace(receiver.address().node, receiver.path()).second;
       if (is_new) now.newcomers.push_back(receiver);
@@ -69,7 +71,7 @@ class early_messages::queue {
     return receivers;
   }
 
-  /// Returns true if the queue is closed.
+  /// Sends what can be sent, and closes the queue if it is then empty. Returns true if the queue is closed.
   bool flush(bool is_last_chance) {
     advance(is_last_chance);
     if (target_ == nullptr || !messages_.empty()) return is_closed();
@@ -109,7 +111,9 @@ class early_messages::queue {
   early_messages* owner_{nullptr};
   std::shared_ptr<const target> target_;
   std::list<message> messages_;
-  std::set<std::pair<actor_node, std::string>> served_;  // without incarnations, which a path router learns late
+  // The remote receivers that have been sent the buffered copies, by node and path. The actors' incarnations are left
+  // out, because a path router learns them only later.
+  std::set<std::pair<actor_node, std::string>> served_;
   bool awaits_receiver_{false};
   bool awaits_listing_{false};
 };
@@ -140,7 +144,7 @@ class early_messages::waiter final : public routed_ask {
 
 void early_messages::with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change) {
   const std::shared_ptr<const target> shared_target = std::move(to);
-  std::exception_ptr thrown;  // by the sender's codec; a new queue needs its waiter all the same
+  std::exception_ptr thrown;  // a codec's exception is rethrown only after a new queue has got its waiter
   for (bool is_done = false; !is_done;) {
     const auto kept = queues_.with([&](queue_map& queues) {
       auto& found = queues[{shared_target->key, &shared_target->type}];

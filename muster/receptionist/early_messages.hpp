@@ -17,14 +17,14 @@
 
 namespace muster::receptionist {
 
-/// Buffers the messages of routers and topics until this node knows their receivers. Each receiver gets the messages of
-/// one target in order. Thread-safe.
+/// Buffers the messages of routers and topics until this node knows their receivers. Each receiver gets the messages
+/// for one key or topic in order. Thread-safe.
 class early_messages : public std::enable_shared_from_this<early_messages> {
  public:
-  static constexpr std::size_t count_max = 10'000;  ///< of all targets together
+  static constexpr std::size_t count_max = 10'000;  ///< the limit on buffered messages, for all targets together
   static constexpr duration wait_max = std::chrono::seconds{5};
 
-  /// A router or a topic. Its functions are called on any thread.
+  /// The interface of a router or a topic whose messages are buffered. Its functions may be called on any thread.
   class target {
    public:
     target(any_key target_key, const actor_kernel::message_type& sent_type) noexcept
@@ -46,15 +46,15 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
 
   /// Whether a message keeps waiting if the listing is complete but empty.
   enum class if_none : std::uint8_t { gives_up, waits };
-  /// Sends a copy to the receiver. Returns whether that counts as sent.
+  /// Sends a copy of a message to `receiver`. Returns true if the copy counts towards the result of `send_to_all`.
   using copy_sender = std::function<bool(const any_ref& receiver)>;
 
   explicit early_messages(std::shared_ptr<actor_kernel::kernel_state> kernel) noexcept : kernel_{std::move(kernel)} {}
 
-  /// Keeps a message until there is a receiver. `send` must send it, or make it a dead letter.
+  /// Buffers a message until there is a receiver. `send` must then send the message, or publish it as a dead letter.
   void keep_for_one(std::unique_ptr<const target> to, task send, if_none rule);
-  /// Sends a message to the known receivers, and keeps it for those of other nodes that become known during the
-  /// gathering. Returns the number of copies so far.
+  /// Sends a message to the known receivers. Also buffers it for the remote receivers that this node discovers while it
+  /// is still gathering registrations. Returns the number of copies sent so far.
   std::size_t send_to_all(std::unique_ptr<const target> to, copy_sender send);
   /// Sends the buffered messages. Call it before sending to a receiver directly, to preserve the order.
   void handle_receiver(const any_key& key, const actor_kernel::message_type& type);
@@ -65,14 +65,15 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
  private:
   class queue;
   class waiter;
-  using shared_queue = actor_kernel::guarded<queue>;  // its lock is held during sends, so that no message passes
+  // A queue stays locked while it sends, so that no message overtakes another.
+  using shared_queue = actor_kernel::guarded<queue>;
   using queue_map = std::map<std::pair<any_key, const actor_kernel::message_type*>, std::shared_ptr<shared_queue>>;
 
-  /// Calls `change` with the target's queue, which it makes if necessary.
+  /// Calls `change` with the target's queue, and first creates that queue if necessary.
   void with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change);
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
-  actor_kernel::guarded<queue_map> queues_;  // a queue's lock is taken first
+  actor_kernel::guarded<queue_map> queues_;  // lock order: a queue's own lock first, then this one
   std::atomic<std::size_t> count_{0};
   /// The hashes of keys that have had a receiver. The size is fixed, because a program may create a key for each
   /// customer. If a collision evicts a key, that key's messages are buffered again.

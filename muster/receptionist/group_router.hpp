@@ -33,7 +33,7 @@ class group_router : public router<T, group_router<T>> {
   /// Returns the actors that the router currently chooses from.
   [[nodiscard]] ref_list<T> routees() const { return receptionist_.lookup(key_).refs; }
   [[nodiscard]] const service_key<T>& key() const noexcept { return key_; }
-  /// Internal.
+  /// Internal: the state of the router's actor system.
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept {
     return receptionist_.kernel();
   }

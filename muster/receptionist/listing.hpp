@@ -68,7 +68,8 @@ class ref_list {
 
   receptionist::snapshot_ptr rows_;  ///< one row for each registration under the key; null if there is none
   which selection_{which::all};
-  bool is_complete_{false};  // a further member of `listing` would break structured bindings
+  // Stored here, because another data member in `listing` would break users' structured bindings.
+  bool is_complete_{false};
 };
 
 /// A snapshot of the actors that are registered under a key. It is immutable and cheap to copy, and any thread may use
@@ -94,8 +95,9 @@ struct listing {
     }
   }
 
-  /// True if this node has the key's registrations of all reachable members. Only then does an empty listing mean that
-  /// no actor is registered. It is false while the node joins, without a majority, and after the node has left.
+  /// True if this node has received the key's registrations from all reachable members. Only then does an empty listing
+  /// mean that no actor is registered. It is false while the node is joining or lacks a majority, and after it has
+  /// left.
   [[nodiscard]] bool is_complete() const noexcept { return refs.is_complete_; }
 };
 

@@ -76,7 +76,7 @@ template <typename T>
 inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 [[nodiscard]] const listing_sender& any_listing_sender() noexcept;
 
-/// An actor with message type M can get neither kind of listing for a key of T.
+/// True if an actor with message type M accepts neither `listing<T>` nor `any_listing`.
 template <typename M, typename T>
 concept refuses_listings_of =
     !actor_kernel::accepts_message<M, listing<T>> && !actor_kernel::accepts_message<M, any_listing>;
@@ -96,7 +96,7 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
  public:
   /// The receptionist may handle this request on the sender's thread, inside `tell`.
   static constexpr bool may_run_inline = true;
-  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
+  static constexpr bool teller_may_handle = may_run_inline;  ///< another name for `may_run_inline`
 
   template <typename T>
   register_(const service_key<T>& requested_key, std::type_identity_t<actor_ref<T>> service,
@@ -120,7 +120,7 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
 class deregister {
  public:
   static constexpr bool may_run_inline = true;
-  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
+  static constexpr bool teller_may_handle = may_run_inline;  ///< another name for `may_run_inline`
 
   deregister(const any_key& requested_key, any_ref service, actor_ref<deregistered> answer_to = {})
       : key{requested_key}, ref{std::move(service)}, reply_to{std::move(answer_to)} {}
@@ -135,7 +135,7 @@ class deregister {
 class find {
  public:
   static constexpr bool may_run_inline = true;
-  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
+  static constexpr bool teller_may_handle = may_run_inline;  ///< another name for `may_run_inline`
 
   template <typename T>
   find(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> answer_to)
@@ -145,8 +145,8 @@ class find {
   template <typename T, refuses_listings_of<T> M, deletion_reason Why = wrong_listener>
   find(const service_key<T>&, const actor_ref<M>&) = delete;  // the actor must accept muster::listing<T>
 
-  /// The answer waits until the listing `is_complete`, so give the ask a timeout. It comes earlier, and incomplete, if
-  /// the node is cut off or 10,000 such requests wait.
+  /// Returns a request that is answered only once the listing `is_complete`, so give the ask a timeout. The answer is
+  /// an incomplete listing if the node has left or lacks a majority, or if 10,000 such requests are already waiting.
   [[nodiscard]] find when_complete() const {
     find waiting = *this;
     waiting.awaits_complete = true;
@@ -169,7 +169,7 @@ class find {
 class subscribe {
  public:
   static constexpr bool may_run_inline = true;
-  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
+  static constexpr bool teller_may_handle = may_run_inline;  ///< another name for `may_run_inline`
 
   template <typename T>
   subscribe(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> listener)
@@ -188,7 +188,7 @@ class subscribe {
 class unsubscribe {
  public:
   static constexpr bool may_run_inline = true;
-  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
+  static constexpr bool teller_may_handle = may_run_inline;  ///< another name for `may_run_inline`
 
   unsubscribe(const any_key& requested_key, any_ref listener) : key{requested_key}, subscriber{std::move(listener)} {}
 

@@ -21,7 +21,7 @@ struct settings {
   duration gossip_interval{std::chrono::seconds{1}};
   /// If true, every registration ends when its actor stops, as if it had been made with `while_alive()`.
   bool watch_registered{false};
-  /// If true, a subscriber gets an unchanged listing again when that becomes complete.
+  /// If true, a subscriber gets a listing again when it becomes complete, even if its actors are unchanged.
   bool repeat_when_complete{true};
 
   friend bool operator==(const settings&, const settings&) = default;
@@ -52,7 +52,7 @@ class options {
   options& repeat_when_complete(bool value);
   /// Supplies the properties. Those without the prefix `cluster.receptionist.` are ignored.
   options& configuration(property_map properties);
-  /// Like `configuration`, but keeps the earlier properties that these do not set.
+  /// Like `configuration`, but merges `properties` into the earlier ones. The new values take precedence.
   options& add_configuration(property_map properties);
 
   /// Validates the options, using `gossip_interval` as the default interval. Fails with `invalid_argument` and a

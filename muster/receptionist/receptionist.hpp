@@ -44,8 +44,9 @@ class handle {
   /// Like the typed `lookup`, but lists the key's actors of every message type.
   [[nodiscard]] any_listing lookup(const any_key& key) const;
 
-  /// Waits until the key's listing `is_complete`. The future fails with the reason if the node is cut off, or after
-  /// `timeout`. An actor must not wait for a future; it asks with `find::when_complete`.
+  /// Returns a future for the key's listing, which is ready once the listing `is_complete`. It holds an error with the
+  /// reason after `timeout`, or if the node has left or lacks a majority. An actor must not wait for a future, and
+  /// should ask with `find::when_complete` instead.
   template <typename T>
   [[nodiscard]] std::future<result<listing<T>>> find_complete(const service_key<T>& key,
                                                               any_duration timeout = default_ask_timeout) const {
@@ -61,11 +62,12 @@ class handle {
 
   /// For routers: records a dead letter for a message that had no recipient.
   void publish_unrouted(const actor_kernel::message_type& type) const;
-  /// For routers: whether more actors of this key may become known in a moment, and the messages that wait for them.
+  /// For routers: true while this node is still gathering the key's registrations. Until it has them, routers buffer
+  /// their messages in `early()`.
   [[nodiscard]] bool is_gathering(const any_key& key) const;
   [[nodiscard]] bool is_complete(const any_key& key) const;
   [[nodiscard]] early_messages& early() const noexcept;
-  /// For routers: why the key has no actor.
+  /// For routers: the error to return when no reachable actor is registered under the key.
   [[nodiscard]] error no_actor_error(const any_key& key) const;
   /// The internal state of the receptionist's actor system. The publish/subscribe topics of `muster/routing` use it.
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept;
@@ -78,7 +80,7 @@ class handle {
   friend bool operator==(const handle& a, const handle& b) { return a.ref_ == b.ref_; }
 
  private:
-  /// The rows, and whether they are complete.
+  /// Returns the key's snapshot, and whether that snapshot is complete.
   [[nodiscard]] std::pair<snapshot_ptr, bool> rows_of(const any_key& key) const;
   void find_complete(const any_key& key, duration timeout,
                      std::function<void(const result<any_listing>&)> on_done) const;

@@ -21,7 +21,7 @@ constexpr std::size_t waiting_finds_max = 10'000;
 
 void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
 
-/// An actor with several keys is measured under the first.
+/// Records the actor's metrics under this key. An actor with several keys is measured under the first one.
 void measure_as_service(actor_kernel::endpoint& target, std::string_view key) {
   const auto owner = target.path().starts_with("/user/") ? target.mailbox_owner() : nullptr;
   if (!owner) return;

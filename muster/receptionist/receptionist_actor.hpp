@@ -54,9 +54,9 @@ class receptionist_actor final : public actor<message> {
   /// An actor that has subscriptions, or registrations that end when it stops (`register_::while_alive`), or both.
   struct watched_actor {
     struct subscription {
-      const listing_sender* sender;              ///< opens `channel`, and a new one when it must be replaced
+      const listing_sender* sender;              ///< opens `channel`, and any replacement for it
       std::unique_ptr<listing_channel> channel;  ///< sends the key's listings to this actor
-      bool is_complete{false};                   ///< of the last listing
+      bool is_complete{false};                   ///< whether the last listing sent was complete
     };
     subscriber_id id;
     std::map<any_key, subscription> subscriptions;
@@ -77,7 +77,8 @@ class receptionist_actor final : public actor<message> {
   void reject(context& self, const subscribe& command, listing_table::outcome outcome);
   /// Removes all registrations of one actor under a key.
   void withdraw(const any_key& key, const any_ref& ref);
-  /// `update` may be null. If it is not, its changes must already be applied; it says which listings are now complete.
+  /// Commits and publishes the changes, and then sends acknowledgements and listings. `update`, if not null, says which
+  /// listings are now complete. Its changes must already be applied.
   void end_turn(context& self, const directory_update* update = nullptr);
   /// Notifies the subscribers whose listings have become complete, and answers the finds that need not wait any longer.
   void report_views(context& self);

@@ -10,7 +10,7 @@
 namespace muster::receptionist {
 namespace {
 
-// An ask without a routee looks again after an eighth of the time that it has waited, within these bounds.
+// The bounds on the interval at which an ask polls for a routee. The interval is an eighth of the time waited so far.
 constexpr duration routee_pause_min = std::chrono::milliseconds{1};
 constexpr duration routee_pause_max = std::chrono::milliseconds{100};
 
@@ -54,15 +54,16 @@ routed_ask::routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, durat
       deadline_{actor_kernel::deadline_after(start_, timeout)} {}
 
 void routed_ask::attempt() {
-  // A router may outlive its system, and with it the executor.
+  // A router may outlive its actor system and that system's executor.
   if (kernel_->has_stopped()) return give_up(stopped_error());
-  // A singleton that has lost its lease must not send a request later.
+  // Send nothing on behalf of a stopped actor, which may be a singleton that has lost its lease.
   if (asker_ != nullptr && asker_->is_stopped()) {
     return give_up_unsent({errc::unavailable, "the asking actor has stopped"});
   }
   const auto now = kernel_->executor().now();
   if (send(refusers_, std::max(deadline_ - now, duration{}))) return;
-  // A routee that is gone may be replaced soon. If all are overloaded or cannot read the request, the caller must know.
+  // Keep waiting if there was no routee or the last one is gone, because another may appear soon. If the routees are
+  // overloaded or cannot decode the request, fail now so that the caller knows.
   const bool may_improve = refusers_.empty() || last_refusal_->code == errc::unavailable;
   if (!may_improve || now >= deadline_) return give_up_unsent(last_error());
   refusers_.clear();

@@ -13,15 +13,15 @@
 
 namespace muster::receptionist {
 
-/// A routee that has not taken a request.
+/// A routee that has rejected a request, or to which the request could not be delivered.
 struct refuser {
   any_ref routee;
   bool is_gone{false};  ///< it has stopped, or its node is unreachable or about to stop
 };
 
-/// An ask of a router. It waits for a routee, and tries another one only if the request surely was not delivered. One
-/// attempt runs at a time. The first runs on the caller's thread, and each later one in an actor of its own, so that no
-/// strategy or codec runs in the cluster's actors.
+/// An ask that goes through a router. It waits for a routee, and retries with another only if the request is known not
+/// to have been delivered. One attempt runs at a time. The first runs on the caller's thread. Each retry runs in a
+/// temporary actor, so that users' strategies and codecs never run in the cluster's actors.
 class routed_ask : public std::enable_shared_from_this<routed_ask> {
  public:
   routed_ask(const routed_ask&) = delete;
@@ -29,11 +29,12 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   virtual ~routed_ask() = default;
 
   void attempt();
-  /// Whether `attempt` could do more than wait. Any thread may call it at any time.
+  /// True if there is a routee or the asker has stopped, so that `attempt` would make progress. Any thread may call it
+  /// at any time.
   [[nodiscard]] bool is_worth_attempting() const;
 
  protected:
-  /// `asker` is as for `actor_kernel::ask`.
+  /// `asker` is the asking actor, or null outside an actor; see `actor_kernel::ask`.
   routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker);
 
   /// Asks a routee that is not among `refusers`. Returns false if no other routee may take the request.
@@ -44,7 +45,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
 
   void handle_refusal(const any_ref& routee, error cause);
   [[nodiscard]] actor_kernel::ask_figures& figures_of(std::string_view key) const;
-  /// `failure` is null if the ask was answered.
+  /// Counts the ask's outcome in the metrics. `failure` is null if the ask was answered.
   void count(actor_kernel::ask_figures& figures, const error* failure) const;
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
@@ -54,7 +55,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
  private:
   /// Calls `attempt`, and passes an exception on to the asker.
   void attempt_again() noexcept;
-  /// Attempts again when the delay is over and there is a routee.
+  /// Retries once `delay` has passed and a routee is available.
   void attempt_after(duration delay);
   void give_up_unsent(error cause);
   [[nodiscard]] error last_error() const;

@@ -90,8 +90,8 @@ class router {
     return stays_indifferent ? indifferent{std::move(local_first)} : local_first;
   }
 
-  /// Sends to one actor. If there is none, the message becomes a dead letter. But it waits for up to 5 s while the node
-  /// gathers the registrations; see also `service_host::service`.
+  /// Sends to one actor. If there is none, the message becomes a dead letter. While the node is still gathering
+  /// registrations, the message is first buffered for up to 5 s; see also `service_host::service`.
   void tell(T message) const {
     const auto to = pick(message);
     if (!to) return derived().handle_unrouted(std::move(message));
@@ -106,10 +106,12 @@ class router {
     derived().before_sending();
     return to.try_tell(std::move(message));
   }
-  /// Asks one actor, from outside any actor; an actor calls `self.ask(router, request)`. If there is no actor yet, the
-  /// ask waits for one within its timeout, and then fails with `unavailable`. It tries another actor only if the
-  /// request surely was not delivered, so a request is handled at most once. And unless the first actor is gone, it
-  /// tries only one that the strategy chooses by itself. So with `by_hash` a request stays with its actor.
+  /// Asks one actor. Use it outside actors; an actor calls `self.ask(router, request)` instead. If there is no routee
+  /// yet, the ask waits for one until its timeout, and then fails with `unavailable`.
+  ///
+  /// The ask is retried with another actor only if the request is known not to have been delivered, so a request is
+  /// handled at most once. A retry overrides the strategy's choice only if the chosen actor is gone. So with `by_hash`,
+  /// a request never moves to another actor just because its own is busy.
   template <actor_kernel::askable Request>
   [[nodiscard]] auto ask(Request request, any_duration timeout = default_ask_timeout) const {
     actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
@@ -145,8 +147,8 @@ class router {
         derived(), std::move(request), timeout, std::move(complete), asker)};
     started->attempt();
   }
-  /// Sends a copy to every reachable actor, and returns the number of copies. While the node gathers the registrations,
-  /// the actors that it does not know yet get theirs later, and do not count.
+  /// Sends a copy to every reachable actor, and returns the number of copies. If the node is still gathering
+  /// registrations, the actors that it discovers later also get a copy, but are not counted.
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
     if constexpr (Derived::keeps_early_messages) {
       if (derived().is_gathering()) return broadcast_early(message);
@@ -240,7 +242,7 @@ class router {
     return derived().early().send_to_all(std::make_unique<early_target>(derived()), send);
   }
 
-  /// Marks a strategy for which any actor can stand in for any other.
+  /// Marks a strategy that treats all actors as interchangeable, such as round robin.
   struct indifferent {
     choice choose;
     std::size_t operator()(std::span<const actor_ref<T>> refs, const T& message) const { return choose(refs, message); }
@@ -254,7 +256,8 @@ class router {
     const auto refusal_of = [&](const any_ref& routee) {
       return std::ranges::find(refusers, routee, &receptionist::refuser::routee);
     };
-    // Another strategy may keep a key with the actor that has its state, so it must still see a busy actor.
+    // Hide busy actors only from an `indifferent` strategy. Any other strategy may pin a key to the actor that holds
+    // the key's state, so it must still see that actor.
     const bool hides_busy = is_indifferent(strategy_);
     const auto refs = derived().routees();
     std::vector<actor_ref<T>> offered;

@@ -33,7 +33,8 @@ spawn_options service_host::with_restarts(spawn_options options, bool can_restar
     options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
                           /*window=*/std::chrono::seconds{1}, given.backoff};
   }
-  // With a stop or a backoff, the program has asked for all work to end.
+  // Let the other coroutines survive an exception, unless the program has chosen a stop or a backoff. Either choice
+  // asks for all work to end.
   options.on_failure.spares_coroutines =
       given.backoff == duration{0} && (given.is_unchosen || given.on_failure == supervision::action::restart);
   return options;

@@ -17,17 +17,19 @@ struct service_options {
 };
 
 /// Offers services under keys, and calls them. It is a thin layer over an actor system and its receptionist. A program
-/// has one as its `muster::node`; a test makes one for each simulated node. Any thread may use it, and copies are
-/// cheap.
+/// uses the subclass `muster::node`; a test creates a `service_host` for each simulated node. Any thread may use it,
+/// and copies are cheap.
 class service_host {
  public:
   /// Starts the receptionist unless it runs already. `cluster_node` may be null. The system must outlive all copies.
   service_host(actor_system& system, std::shared_ptr<muster::cluster::node> cluster_node);
 
-  /// Starts an actor that is this function, and registers it for as long as it lives. The function takes
-  /// `(self, message)` or `(message)`, and answers a request by what it returns. After an exception the actor begins
-  /// again with a fresh copy of the function, or stops if that cannot be copied. The other coroutines of the old copy
-  /// run on. Unless options name the actor, its name begins with the key. Throws `refused`.
+  /// Spawns an actor that runs `handler`, and registers it under `key` until it stops. The handler takes
+  /// `(self, message)` or `(message)`, and its return value is the answer to a request. By default, the actor's name
+  /// begins with the key. Throws `refused`.
+  ///
+  /// If the handler throws, the actor restarts with a fresh copy of the handler, or stops if the handler cannot be
+  /// copied. The old copy's other coroutines keep running.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
     return offer(key, spawn_options{}, std::move(handler));

@@ -15,8 +15,8 @@
 
 namespace muster::receptionist {
 
-/// A `key_snapshot` has one row for each actor that is registered under a key. This class holds the refs to those
-/// actors that accept messages of type T.
+/// The typed refs of a `key_snapshot`: one for each registered actor that accepts messages of type T. They are built on
+/// first use, and cached in the snapshot.
 template <typename T>
 class typed_rows final : public snapshot_view {
  public:

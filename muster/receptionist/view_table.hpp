@@ -9,14 +9,17 @@
 
 namespace muster::receptionist {
 
-/// Says whether the published listing of a key is complete. The receptionist writes it, and any thread may read it.
-/// The receptionist calls `lower` before it publishes the rows of an update, and `raise` afterwards. So rows are
-/// complete if `of` says so both before and after they are read.
+/// Tracks whether the published listing of each key is complete. The receptionist writes it, and any thread may read
+/// it.
+///
+/// The receptionist calls `lower`, which marks listings as incomplete, before it publishes an update. It calls `raise`,
+/// which marks them as complete, afterwards. So a reader's snapshot is complete if `of` says so both before and after
+/// the snapshot is read.
 class view_table {
  public:
   explicit view_table(directory& source) : source_{source}, is_guest_{source.is_guest()}, state_{source.begin_view()} {}
 
-  /// On a guest, the first call for a key begins to follow it.
+  /// Returns the state of the key's listing. On a guest, the first call for a key also subscribes to it at the gateway.
   [[nodiscard]] cluster::view_state of(const any_key& key) { return is_guest_ ? of_followed(key) : state_.load(); }
   [[nodiscard]] bool is_complete(const any_key& key) { return of(key) == cluster::view_state::complete; }
   [[nodiscard]] bool is_guest() const noexcept { return is_guest_; }
@@ -30,7 +33,8 @@ class view_table {
   const directory& source_;
   const bool is_guest_;
   std::atomic<cluster::view_state> state_;
-  actor_kernel::guarded<std::unordered_map<any_key, bool>> followed_;  // whether each is complete
+  // On a guest: the followed keys, and whether each key's listing is complete.
+  actor_kernel::guarded<std::unordered_map<any_key, bool>> followed_;
 };
 
 }  // namespace muster::receptionist

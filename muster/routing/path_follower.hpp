@@ -35,7 +35,8 @@ class path_follower {
   void publish_unrouted(const actor_kernel::message_type& type) const;
   [[nodiscard]] error no_actor_error() const;
 
-  /// True if the router was made before its node knew the members, until they have all answered.
+  /// True until all reachable members have answered, but only if the router was created while its node was still
+  /// gathering registrations.
   [[nodiscard]] bool is_gathering() const noexcept { return *is_gathering_; }
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return *early_; }
   [[nodiscard]] const any_key& early_key() const noexcept { return early_key_; }

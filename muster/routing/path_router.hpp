@@ -76,7 +76,7 @@ class path_router : public router<T, path_router<T>> {
   [[nodiscard]] routee_list routees() const {
     return routees_->with([](const routee_list& current) { return current; });
   }
-  /// Internal.
+  /// Internal: the state of the router's actor system.
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept { return kernel_; }
 
  private:

@@ -73,7 +73,8 @@ void routee_table::handle_watch_ended(const actor_address& target) {
 }
 
 void routee_table::handle_retry() {
-  // A member may only seem to run an old build: its watch was refused, and its answer lost. So ask it now and then.
+  // Occasionally ask the `unsupported` members again. A current build looks like an old one if the watch was refused
+  // and the answer was lost.
   constexpr std::size_t retries_per_unsupported_question = 4;
   const bool asks_unsupported = ++retry_count_ % retries_per_unsupported_question == 0;
   for (auto& [node, entry] : candidates_) {

@@ -38,9 +38,10 @@ class topic {
     static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
   }
 
-  /// Returns the number of nodes to which the message was sent. For a node whose queue is full, it becomes a dead
-  /// letter. A message without subscribers is not a dead letter. While this node gathers the registrations, the nodes
-  /// that it does not know yet get the message later, and do not count.
+  /// Sends the message to every node with subscribers, and returns the number of nodes to which it was sent. If a
+  /// node's queue is full, that copy becomes a dead letter. A message without subscribers is not a dead letter. If this
+  /// node is still gathering registrations, the nodes that it discovers later also get the message, but are not
+  /// counted.
   std::size_t publish(const T& content) const {
     if (const auto count = try_publish_early(content)) return *count;
     std::size_t count = 0;
@@ -49,8 +50,8 @@ class topic {
     });
     return count;
   }
-  /// Like `publish`, but sends to no node and fails with `limit_exceeded` unless all `has_room`, so that the caller can
-  /// repeat the call. It also fails if there are nodes with subscribers, and none has taken the message.
+  /// Like `publish`, but if `has_room` is false, it sends nothing and fails with `limit_exceeded`, so the call is safe
+  /// to retry. It also fails if there are nodes with subscribers, but none has accepted the message.
   [[nodiscard]] result<std::size_t> try_publish(const T& content) const {
     if (!has_room()) return fail(errc::limit_exceeded, "a queue of the topic '{}' is full; try again later", name());
     if (const auto count = try_publish_early(content)) return *count;
@@ -93,7 +94,8 @@ class topic {
  private:
   class early_target;
 
-  /// Returns nothing if the message can go to the relays directly.
+  /// While the node is gathering registrations, publishes through `early_messages` and returns the number of copies.
+  /// Otherwise flushes the buffered messages and returns nullopt; the caller must then send to the relays itself.
   [[nodiscard]] std::optional<std::size_t> try_publish_early(const T& content) const {
     const receptionist::handle& services = topics_->receptionist_handle();
     if (!services.is_gathering(key_)) {

@@ -9,7 +9,7 @@
 namespace muster::cluster {
 namespace {
 
-/// The address among `own` that routes to a reachable member on another machine.
+/// Returns the address in `own` that is the source address for traffic to a reachable member on another machine.
 std::optional<config::ip_address> address_toward(const std::vector<member>& members,
                                                  const std::set<config::ip_address>& own) {
   for (const auto& peer : members) {
@@ -35,9 +35,11 @@ void address_follower::receive(context& self, bool /*tick*/) {
   if (snapshot->phase != phase::joining && snapshot->phase != phase::joined) return;
   const auto published = shared->with([](const auto& addresses) { return addresses; });
   const auto current = os::read_local_network().external;
-  // Until the node meets another machine, guess. IPv4 addresses sort first.
+  // Until the node knows a member on another machine, guess that the first address is the main one. IPv4 addresses sort
+  // first.
   if (!main_address_ && !published.empty()) main_address_ = *published.begin();
-  if (std::ranges::includes(current, published)) {  // after a loss, the routes no longer show which address was in use
+  // Once an address is lost, the routes no longer show which one was in use.
+  if (std::ranges::includes(current, published)) {
     if (const auto found = address_toward(snapshot->members, published)) main_address_ = found;
   }
   const bool has_main_address = main_address_ && published.contains(*main_address_) && current.contains(*main_address_);

@@ -9,12 +9,12 @@
 
 namespace muster::cluster {
 
-/// Makes a member that listens on a wildcard rejoin when its machine's address has changed. A running node cannot
-/// change its address, so its peers would otherwise keep replying to the old one.
+/// Makes a member that listens on a wildcard address rejoin when its machine's address changes. A running node cannot
+/// change its address, so its peers would otherwise keep replying to the old one. Internal to this folder.
 ///
-/// A rejoin restarts singletons and entities. So the node rejoins only if the machine has an address that the node does
-/// not publish, and the node has either lost its *main address*, which routes to the other members, or has not joined
-/// yet. Internal to this folder.
+/// A rejoin restarts singletons and entities, so it requires two conditions. First, the machine has an address that the
+/// node does not publish. Second, the node has not joined yet, or has lost its *main address*, through which it reaches
+/// the other members.
 class address_follower final : public actor<bool> {
  public:
   /// `os::local_network::external` at the time when the node's current transport was made.

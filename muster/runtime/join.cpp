@@ -46,7 +46,8 @@ constexpr std::string_view loopback_remedy =
     "is on another machine, but this node listens only on loopback, where no answer can reach it; set --listen "
     "(cluster.listen) to an address of this machine";
 
-/// Fails if the node could never join. A seed with a name or a service is checked when it is resolved.
+/// Fails if the node listens on the default loopback address while all its seeds are on other machines, so that it
+/// could never join. A seed that is a host name or a service is checked later, when it is resolved.
 result<void> check_seeds_can_answer(const join_plan& plan) {
   const auto is_elsewhere = [](const std::string& seed) {
     return !is_service_seed(seed) && !os::may_be_own_address(*config::parse_endpoints(seed).value().front().host);
@@ -115,7 +116,8 @@ result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& s
   return port;
 }
 
-/// The properties may also be the program's own, so an unknown prefix is no error.
+/// Warns of properties whose prefix differs from a known one only in case. Unknown prefixes are not errors, because
+/// such properties may belong to the program itself.
 void warn_of_wrong_case(actor_system& system, const config::property_map& properties) {
   for (const auto& [key, value] : properties) {
     for (const std::string_view prefix : {"cluster.", "Ice.", "IceSSL."}) {
@@ -143,7 +145,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   if (!plan) return fail(std::move(plan).error());
   if (auto usable = check_seeds_can_answer(*plan); !usable) return fail(std::move(usable).error());
   if (auto names = message::check_message_names(); !names) return fail(std::move(names).error());
-  // Guests must leave descriptors for the members and for the program.
+  // Guests may use at most half of the sockets, which leaves file descriptors for the members and for the program.
   plan->node.guests_max = std::min(plan->node.guests_max, net::sockets_max() / 2);
   if (ice == nullptr) {
     if (auto usable = check_without_ice(*plan); !usable) return fail(std::move(usable).error());
@@ -167,7 +169,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   plan->transport_options.join_guard = guard;
   const bool may_move = plan->node.rejoin && plan->transport_options.published.empty() &&
                         std::ranges::any_of(own_hosts_of(plan->transport_options), net::is_wildcard);
-  // Only `make_transport` keeps this, so it expires when the node can no longer rejoin.
+  // Only `make_transport` keeps this pointer. So it expires, and the `address_follower` stops, when the node can no
+  // longer rejoin.
   const auto addresses = may_move ? std::make_shared<address_follower::addresses_at_start>() : nullptr;
   auto make_transport = [log, ice, addresses, listed = *std::move(listed), readers = *poller,
                          options = plan->transport_options, names = plan->seed_names,

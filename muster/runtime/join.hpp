@@ -64,16 +64,17 @@ struct join_options {
   /// `rejoin`: if the node is forced to leave, it joins again by itself, unless another process has taken its name.
   std::optional<bool> rejoin{};
   /// `arbiter`: etcd or Kubernetes decides which side of a partition runs singletons and entities. The program must
-  /// link muster::arbiter. Each field that differs from its default wins over its property. The default key is
-  /// "cluster-" and the cluster's name.
+  /// link muster::arbiter. A field that differs from its default overrides the corresponding property. The default key
+  /// is "cluster-" followed by the cluster's name.
   muster::arbiter::options arbiter{};
   std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
-  /// `http`: where to serve /metrics, /ready, /live and /actors, such as "*:9090". By default nowhere.
+  /// `http`: the address at which to serve /metrics, /ready, /live and /actors, such as "*:9090". Disabled by default.
   std::string http{};
   /// The node is not ready until the program calls `muster::node::run` or `cluster::node::set_ready`. Until then it
   /// takes no singleton or entity from another host.
   bool holds_readiness{false};
-  /// `guest`: the node calls the cluster's actors, but is no member, does not listen, and offers nothing.
+  /// `guest`: the node calls the cluster's actors without becoming a member. It does not listen, and cannot register
+  /// actors.
   std::optional<bool> guest{};
 };
 

@@ -78,7 +78,8 @@ result<std::vector<std::string>> collect_seeds(std::vector<std::string> seeds, c
   return seeds;
 }
 
-/// With Ice, the TLS settings may be meant only for the proxies in messages. Such a node follows its seeds.
+/// Returns the default listen address: loopback, with TLS if a property asks for TLS. In a program with Ice, such
+/// properties may be meant only for the proxies in messages, so the node uses TLS only if one of its seeds does.
 std::string_view default_listen_for(const std::vector<std::string>& seeds, const config::property_map& properties,
                                     const joining_process& process) {
   if (tls_property_in(properties).empty()) return loopback;
@@ -193,11 +194,12 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   duration silence{transport.silence_timeout};
   reader.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
-  // A link must outlast the replacement of a silent connection in each direction.
+  // A link must not time out before the transport has had time to replace a silent connection in each direction.
   node.link_timeout = std::max<duration>(node.link_timeout, 3 * transport.silence_timeout);
 }
 
-/// Fills the fields that the program has left at their defaults. Returns the name of a setting that is set, if any.
+/// Reads the arbiter's properties into the fields that the program has left at their defaults. Returns the name of one
+/// text setting that has a value, or an empty string if none has.
 std::string_view read_arbiter_settings(config::property_reader& reader, arbiter::options& settings, duration lease) {
   std::string_view set_name;
   const auto read_text = [&](std::string_view short_name, std::string& setting) {
@@ -224,7 +226,8 @@ std::string_view read_arbiter_settings(config::property_reader& reader, arbiter:
   return set_name;
 }
 
-/// `set_name` comes from `read_arbiter_settings`. `arbiter::connect` makes the other checks.
+/// Checks the arbiter's settings and fills in the default key. `set_name` is the result of `read_arbiter_settings`.
+/// `arbiter::connect` makes the remaining checks.
 result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_name) {
   if (set_name.empty()) return {};
   if (plan.arbiter.kind.empty()) {
@@ -242,9 +245,9 @@ result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_nam
   return {};
 }
 
-/// Chooses the node's name: `configured_name`, else the actor system's node name, else a generated "<host>-<suffix>".
-/// The actor system's node name is skipped if it equals the system's name, its default, which all copies of a program
-/// share. With TLS, the generated name is derived from the certificate's.
+/// Chooses the node's name: `name` if set, else the actor system's node name, else a generated "<host>-<suffix>". The
+/// actor system's node name is skipped if it still has its default, the system's name, which all copies of a program
+/// share. With TLS, the generated name is derived from the certificate's name.
 result<std::string> choose_node_name(std::string name, bool is_guest, const config::property_map* tls,
                                      const joining_process& process) {
   auto stem = tls != nullptr ? net::own_certificate_name(*tls) : std::string{};
@@ -359,7 +362,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   out.transport_options.published = to_endpoints(option_or_property(settings.published, published));
   out.http = option_or_property(settings.http, http);
   if (settings.guest) out.node.guest = *settings.guest;
-  if (out.node.guest) {  // it may share the members' configuration
+  if (out.node.guest) {  // ignore the listen settings, because a guest may share the members' configuration
     out.transport_options.is_guest = true;
     out.transport_options.listen = to_endpoints("127.0.0.1:0");
     out.transport_options.published.clear();
@@ -416,7 +419,7 @@ result<void> check_without_ice(const join_plan& plan) {
     return fail(errc::invalid_argument,
                 "the seed '{}' needs Ice; remove it, or link muster::runtime, not muster::actors", *seed);
   }
-  // With Ice, such a property may be meant for the proxies in messages.
+  // This is an error only without Ice. With Ice, a TLS property may be meant for the proxies in messages.
   const net::transport_options& transport = plan.transport_options;
   if (const auto name = tls_property_in(transport.properties); !name.empty() && !net::uses_tls(transport)) {
     return fail(errc::invalid_argument,

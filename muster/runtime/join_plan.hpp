@@ -23,7 +23,7 @@ struct seed_name {
 
 inline constexpr std::string_view service_seed_prefix = "service:";
 
-/// Whether the seed has the form `service:NAME`. With a number for NAME, it is a host and a port.
+/// Whether the seed has the form `service:NAME`. If NAME is a number, the seed is read as a host and a port instead.
 [[nodiscard]] bool is_service_seed(std::string_view seed) noexcept;
 
 /// The final settings of a node and its transport. Internal to this folder.
@@ -33,9 +33,9 @@ struct join_plan {
   std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
   std::string seed_service;           ///< the NAME of the seed `service:NAME`, or empty
   muster::arbiter::options arbiter;
-  bool has_default_address{false};  ///< only this machine reaches the node
+  bool has_default_address{false};  ///< the node listens on the default loopback address, and publishes no other
   std::string http;
-  std::optional<duration> slow_turn;  ///< for the pool
+  std::optional<duration> slow_turn;  ///< the threshold above which the thread pool reports a turn as slow
 };
 
 /// Facts about this process, from which defaults are derived.
@@ -51,8 +51,8 @@ struct joining_process {
 /// or with the error of `os::read_file`.
 [[nodiscard]] result<join_plan> plan_join(join_options settings, const joining_process& process);
 
-/// For a program without Ice: refuses the seeds and properties that would have no effect in it. The transport checks
-/// its own settings.
+/// Rejects the seeds and properties that would have no effect without Ice. Call it only if the program does not link
+/// Ice. The transport checks its own settings.
 [[nodiscard]] result<void> check_without_ice(const join_plan& plan);
 
 }  // namespace muster::cluster

@@ -84,7 +84,8 @@ node::node(muster::cluster::join_options settings, const node_options& options)
 
 node::node(std::unique_ptr<parts> started)
     : service_host{started->system, started->cluster}, parts_{std::move(started)} {
-  // Otherwise all programs that start, call once and end would call the same instance.
+  // Start the round robin at a random position. Otherwise all short-lived programs that make one call would choose the
+  // same instance.
   begin_turns_at(static_cast<std::uint32_t>(os::entropy_seed()));
 }
 
@@ -111,7 +112,8 @@ int node::run() {
       });
   if (watcher) {  // otherwise the system is already stopping
     cluster()->subscribe(*watcher);
-    // The node takes over actors when it is ready, so the signals must be handled by then.
+    // Become ready only after the signal handlers are installed, because a ready node takes over singletons and
+    // entities.
     parts_->stop.wait([this] {
       cluster()->set_ready();
       std::fflush(stdout);

@@ -12,16 +12,17 @@ namespace muster {
 
 /// The options of a `node` that do not concern joining.
 struct node_options {
-  /// How many actors run in parallel. 0: one for each processor that the process may use, also in a container.
+  /// How many actors run in parallel. 0 means one for each CPU that the process may use, respecting a container's
+  /// limit.
   std::size_t threads{0};
-  std::size_t blocking_threads{64};  ///< the same for `actor_threads::blocking`
+  std::size_t blocking_threads{64};  ///< how many actors with `actor_threads::blocking` run in parallel
   /// Must outlive the node; null turns logging off. See `actor_system_options::log`.
   event_log* log{&standard_error_log()};
   /// How long `run` and the destructor let the actors finish their work.
   duration shutdown_timeout{actor_system_options{}.shutdown_timeout};
   /// If true, options that the node does not know stay among the `arguments`, in their order.
   bool leaves_unknown_options{false};
-  std::string help{};   ///< what `--help` adds about the program's own options
+  std::string help{};   ///< text about the program's own options, appended to the output of `--help`
   trace_hooks hooks{};  ///< see `actor_system_options::hooks`
   /// The receptionist's options, such as the limits on subscribers. Values from their setters override the node's
   /// properties.
@@ -55,20 +56,23 @@ class node : public service_host {
   [[nodiscard]] std::string name() const;
   /// This node's address, which other nodes can pass to `--seed`.
   [[nodiscard]] const std::string& address() const noexcept;
-  /// The port of that address, for a program that registers itself as its cluster's seed. 0 on a guest.
+  /// The port of `address()`, for a program that registers itself as its cluster's seed. Returns 0 on a guest.
   [[nodiscard]] std::uint16_t port() const;
   /// The positional arguments, including everything after `--`. See `leaves_unknown_options`.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
-  /// Ends the wait of `holds_readiness`, flushes standard output, and waits for SIGINT, SIGTERM, `stop` or a shutdown
-  /// of the actor system. Then it leaves the cluster and stops all actors. Only during the wait does it handle these
-  /// signals. Returns an exit status: 1, after a line on standard error, if the node was forced to leave for good or an
-  /// actor has not stopped in time. Throws `refused` while another thread of the process waits in `run`.
+  /// Marks the program as ready (see `holds_readiness`), flushes standard output, and waits for SIGINT, SIGTERM, `stop`
+  /// or a shutdown of the actor system. Then it leaves the cluster and stops all actors. It handles these signals only
+  /// while it waits.
+  ///
+  /// Returns an exit status, normally 0. If the node was forced to leave and will not rejoin, or if an actor has not
+  /// stopped in time, it prints an error to standard error and returns 1. Throws `refused` if another thread of the
+  /// process is already waiting in `run`.
   int run();
   /// For a batch job, instead of `run`: sends the remaining messages, leaves the cluster and stops all actors. Fails if
   /// any message has become a dead letter since the node started, or if an actor has not stopped in time.
   [[nodiscard]] result<void> finish();
-  /// Ends a current or later `run`. Any thread or actor may call it.
+  /// Makes `run` stop waiting, even if `run` is only called later. Any thread or actor may call it.
   void stop() const noexcept;
 
  private:

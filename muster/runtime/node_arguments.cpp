@@ -25,7 +25,7 @@ result<node_arguments> read_node_arguments(std::span<const std::string> argument
     const std::string& word = *next++;
     if (word == "--help" || word == "-h") return node_arguments{.asks_for_help = true};
     if (word == "--guest") {
-      // A program that reads its own options may have one of this name.
+      // A program that parses its own options may have its own `--guest`, so leave the option to it.
       if (leaves_unknown_options) {
         out.words.push_back(word);
       } else {

@@ -13,10 +13,11 @@ namespace muster::cluster {
 struct node_arguments {
   bool asks_for_help{false};
   config::property_map properties{};
-  std::vector<std::string> words{};  ///< those that are no options, and all after `--`
+  std::vector<std::string> words{};  ///< the positional arguments, including everything after `--`
 };
 
-/// `arguments` lack the program's name. Reads the file of `--config`. An error is one sentence.
+/// Parses the command line, and reads the files named by `--config`. `arguments` must not include the program's name.
+/// An error's message is one sentence.
 [[nodiscard]] result<node_arguments> read_node_arguments(std::span<const std::string> arguments,
                                                          bool leaves_unknown_options = false);
 [[nodiscard]] std::string node_help(std::string_view program);

@@ -16,7 +16,7 @@ using net::http_page;
 constexpr std::string_view pages_actor_name = "cluster/http";
 constexpr std::size_t shown_actors_max = 20;
 
-/// The library does without Boost.JSON, which would have to be linked.
+/// Quotes a string for JSON. The library avoids Boost.JSON, because programs would have to link it.
 std::string json_string(std::string_view text) {
   std::string out = "\"";
   for (const char c : printable(text)) {
@@ -54,7 +54,7 @@ http_page ready_page(const node& handle) {
           fmt::format("not ready: {}{}{}\n", why, obstacle.empty() ? "" : "; ", obstacle)};
 }
 
-/// Load must not fail this page, because a restart would only move that load to the other nodes.
+/// The liveness check. It must not fail under load, because a restart would only move that load to the other nodes.
 http_page live_page(const node& handle) {
   const auto members = handle.members();
   if (members->why_ended.empty() || members->will_rejoin) return {.body = "live\n"};

@@ -10,11 +10,11 @@
 /// A node's HTTP endpoints; see docs/reference/actor-metrics.md. Internal to this folder.
 namespace muster::cluster {
 
-/// Returns null if `address` is empty, or if the system serves its pages since an earlier join.
+/// Opens the HTTP port. Returns null if `address` is empty, or if the server from an earlier join is still running.
 [[nodiscard]] result<std::unique_ptr<net::page_server>> open_pages(const actor_system& system,
                                                                    const std::string& address);
 
-/// Serves the pages until the system's own actors stop, so also while the node leaves.
+/// Serves the pages until the system actors stop. So the pages stay available while the node is leaving.
 void serve_pages(actor_system& system, const std::shared_ptr<node>& handle, std::unique_ptr<net::page_server> server);
 
 }  // namespace muster::cluster

@@ -16,7 +16,8 @@ std::vector<config::endpoint_text> endpoints_at(const std::string& address) {
   return config::parse_endpoints(address, config::cluster_transports).value_or(std::vector<config::endpoint_text>{});
 }
 
-/// A node has an endpoint for each address of its machine, and the agent lists one of them.
+/// Returns the endpoints under which the agent may list the node at `address`. A node has an endpoint for each address
+/// of its machine, and the agent lists one of them.
 std::vector<std::string> listed_names_of(const std::string& address) {
   std::vector<std::string> out;
   for (const auto& one : endpoints_at(address)) {
@@ -55,7 +56,7 @@ class instance_reader {
       if (!net::parse_cluster_address(address)) continue;
       const bool is_published = std::ranges::count(own_names, address) != 0;
       const bool is_at_interface = port == own.port && std::ranges::count(own_hosts, instance.address) != 0;
-      // An agent for one machine lists its programs at loopback, which such a node does not publish.
+      // A single-machine agent lists its programs at 127.0.0.1, which a node on a wildcard address does not publish.
       const bool is_at_loopback = port == own.port && !wildcard_.empty() && instance.address == "127.0.0.1";
       if (is_at_interface && !is_published) move_to(instance.address);
       out.push_back(is_published || is_at_interface || is_at_loopback ? own_address : address);
@@ -66,7 +67,7 @@ class instance_reader {
  private:
   /// Warns once if the list stays empty, or if its instances cannot reach this node.
   void warn_if_unjoinable(const std::vector<service_instance>& instances) {
-    constexpr int empty_lists_max = 5;  // a program that registers itself needs a moment
+    constexpr int empty_lists_max = 5;  // gives a program that registers itself time to do so
     empty_lists_ = instances.empty() ? empty_lists_ + 1 : 0;
     if (empty_lists_ == empty_lists_max) {
       log_->write(
@@ -110,10 +111,10 @@ class instance_reader {
   const std::string seed_;
   const config::endpoint_text listen_;
   const bool may_move_;
-  bool has_default_address_;  ///< until that has been logged
+  bool has_default_address_;  ///< cleared once `seed_cannot_answer` has been logged
   std::string wildcard_;      ///< empty unless the node listens at all addresses of its machine
   std::string last_move_;
-  std::int64_t empty_lists_{0};  ///< in a row
+  std::int64_t empty_lists_{0};  ///< the number of consecutive empty lists
 };
 
 }  // namespace
@@ -129,7 +130,7 @@ result<listed_seeds::source> follow_service_seed(actor_system& system, const joi
   }
   auto instances = muster_service_follower()(plan.seed_service, log);
   if (!instances) return fail(instances.error().code, "the seed '{}': {}", seed, instances.error().message);
-  // The nodes of all rejoins share one reader.
+  // Share the reader, so that its state survives a rejoin.
   const auto reader = std::make_shared<instance_reader>(system, plan, log, *std::move(instances));
   return listed_seeds::source{.seed = std::move(seed),
                               .list = [reader](const std::string& own_address) { return (*reader)(own_address); },

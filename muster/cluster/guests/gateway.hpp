@@ -24,7 +24,7 @@ class gateway {
  public:
   gateway(actor_system& system, options settings, std::weak_ptr<node_state> member);
 
-  /// Returns false unless the frame is a signal that its sender may send.
+  /// Returns false if the frame is not a `signal`, or if its sender is not allowed to send it.
   [[nodiscard]] bool handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name);
   void handle_line_ended(std::string_view line) const;
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
@@ -38,7 +38,7 @@ class gateway {
   void finish_sending(std::function<void()> on_done) const;
   void close();
 
-  /// Whether a guest may send messages to this member.
+  /// Whether this member has a link to any guest, directly or through another gateway.
   [[nodiscard]] bool has_callers() const;
   [[nodiscard]] gateway_figures figures() const;
 
@@ -49,7 +49,7 @@ class gateway {
   };
 
   [[nodiscard]] std::shared_ptr<relay> running() const;
-  /// Null if the node or its system has ended.
+  /// Returns the relay, and starts it if necessary. Returns null if the node or its actor system has ended.
   [[nodiscard]] std::shared_ptr<relay> start();
   void stop();
 

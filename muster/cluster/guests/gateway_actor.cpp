@@ -103,7 +103,7 @@ void gateway_actor::close_link(const actor_node& guest) {
   forget(guest);
 }
 
-// --- what guests follow ---
+// --- guests' subscriptions ---
 
 void gateway_actor::handle_notice(context& self, const actor_node& peer, notice& received) {
   const auto* const asked = std::get_if<request>(&received.content);
@@ -135,7 +135,7 @@ void gateway_actor::handle_answer(const looked_up& found) {
 }
 
 void gateway_actor::handle_changes(const cluster_changed& update) {
-  // A guest must know a member before its actors.
+  // Send the member list first, because a guest must know a member before it learns of that member's actors.
   if (update.members) {
     const notice_content members = *update.members;
     for (const auto& [guest, known] : followers_) inform(guest, members);

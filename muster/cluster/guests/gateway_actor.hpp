@@ -14,8 +14,9 @@ namespace muster::cluster::guests {
 /// The members as a guest of this node sees them. Call it in the node's actor.
 [[nodiscard]] member_list list_members(const node_core& core);
 
-/// Keeps a member's links to guests. It sends the connected guests the member list and the registrations that they
-/// follow. It is separate from the node's actor, so that guests cannot delay the failure detector.
+/// The actor that manages a member's links to guests. It sends each connected guest the member list, and the
+/// registrations under the keys that the guest follows. It is separate from the node's actor, so that guests cannot
+/// delay the failure detector.
 class gateway_actor final : public tunnel_actor {
  public:
   gateway_actor(std::reference_wrapper<actor_system> system, options settings, actor_node self,
@@ -48,7 +49,7 @@ class gateway_actor final : public tunnel_actor {
   const std::shared_ptr<node_state> member_;
   const std::shared_ptr<relay> relay_;
   std::map<std::string, follower> followers_;
-  /// The followers that have got a key's rows, and so need its changes.
+  /// For each key, the guests that have received its registrations, and so must be sent its changes.
   std::map<std::string, std::set<std::string>, std::less<>> informed_;
   instant next_sweep_{};
 };

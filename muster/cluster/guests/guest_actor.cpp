@@ -33,7 +33,7 @@ class guest_actor final : public tunnel_actor {
     if (const welcomed* const visit = visits_.current()) {
       contacted_.erase(visit->gateway.name);
       for (const std::string& member : contacted_) write(visit->line, signal_kind::bye, member);
-      write(visit->line, signal_kind::bye, visit->gateway.name);  // this one ends the visit
+      write(visit->line, signal_kind::bye, visit->gateway.name);  // last, because it ends the visit
     }
     view_.end();
     listeners_.publish(view_.poll_effects());
@@ -96,7 +96,7 @@ class guest_actor final : public tunnel_actor {
     tunnel_actor::handle_lost(message);
   }
 
-  // --- the end ---
+  // --- leaving ---
 
   void leave(std::function<void()> when_left) {
     leave_callbacks_.push_back(std::move(when_left));
@@ -205,7 +205,7 @@ class guest_actor final : public tunnel_actor {
   guest_view view_{self_};
   guest_listeners listeners_{*state_, view_};
   std::set<std::string> contacted_;  // the members that know of this guest
-  std::set<actor_node> usable_;      // those whose links take messages
+  std::set<actor_node> usable_;      // the members whose links currently accept messages
   std::vector<std::function<void()>> finish_callbacks_;
   std::vector<std::function<void()>> leave_callbacks_;
 };
@@ -228,7 +228,8 @@ result<std::shared_ptr<node>> start_guest(actor_system& system, options settings
   std::rotate(settings.seeds.begin(),
               settings.seeds.begin() + static_cast<std::ptrdiff_t>(random.below(settings.seeds.size())),
               settings.seeds.end());
-  // A guest's last messages may have to wait for another gateway or for its quota, so they get the stop's whole time.
+  // A guest's last messages may have to wait for a new gateway or for free quota. So extend the drain timeout, to let
+  // them use all the time that the shutdown allows.
   settings.drain_timeout = settings.link_timeout;
 
   const auto reader = std::make_shared<line_reader>(self.name, state, incoming);

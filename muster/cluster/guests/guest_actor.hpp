@@ -7,8 +7,8 @@
 
 namespace muster::cluster::guests {
 
-/// Starts the actor /system/cluster/node of a guest. It takes the same messages as a member's, so `node`, the route and
-/// the receptionist work with both.
+/// Starts the actor /system/cluster/node of a guest. It accepts the same messages as a member's `node_actor`, so
+/// `node`, `route` and the receptionist work with both.
 [[nodiscard]] result<std::shared_ptr<node>> start_guest(actor_system& system, options settings,
                                                         const attachment& dependencies,
                                                         const std::shared_ptr<node_state>& state,

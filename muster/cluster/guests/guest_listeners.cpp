@@ -38,7 +38,7 @@ void guest_listeners::publish(const guest_view::effects& effects) {
     notify_tenants(/*leave_guard=*/nullptr);
   }
   if (effects.news.empty()) return;
-  // An observer may remove itself.
+  // Iterate over a copy, because an observer may remove itself during the call.
   for (const auto& observer : std::vector{listeners_.observers})
     call_user_code("reading the registrations", [&] { observer->handle_news(effects.news); });
 }

@@ -9,23 +9,24 @@
 
 namespace muster::cluster::guests {
 
-/// Shows a guest's view to the rest of its process, as a member's node shows its own. Only the guest's actor uses it.
+/// Publishes a `guest_view` to the subscribers, observers and tenants in the guest's process, as `node_actor` does on a
+/// member. Only the guest's actor uses it.
 class guest_listeners final : private registrations {
  public:
   guest_listeners(node_state& state, const guest_view& view) noexcept : state_{state}, view_{view} {}
 
-  /// Call these when the view has no unpublished effects.
+  /// Publish the view's pending effects before calling any of these three functions.
   void handle(const node_input::subscription& input);
   void handle(const node_input::add_tenant& input);
   void handle(const node_input::run_callback& input);
 
-  /// If a tenant has sent the refused message, that tenant gets `tenant_absent`.
+  /// Handles a message that `receiver` did not understand. If a tenant sent it, that tenant gets `tenant_absent`.
   void handle_unhandled(const actor_address& receiver) const;
 
   void publish(const guest_view::effects& effects);
-  /// Calls `on_done` on any thread, when the tenants have sent the messages that wait in them.
+  /// Asks the tenants to send their buffered messages, and calls `on_done` on any thread when they have finished.
   void hand_over(std::function<void()> on_done);
-  /// Logs what the function throws.
+  /// Calls `function`, and logs any exception that it throws.
   void call_user_code(std::string_view doing, const std::function<void()>& function) const noexcept;
 
  private:

@@ -24,13 +24,13 @@ class guest_view {
   void handle(const std::string& gateway, member_list members);
   void handle(key_rows rows);
   void handle(key_counts counts);
-  /// All members are unreachable, and no key is complete.
+  /// Marks all members as unreachable, and all keys as incomplete.
   void handle_lost_cluster();
   void set_obstacle(std::string obstacle);
   void end();
 
   struct effects {
-    std::vector<request> requests;  ///< may be dropped without a gateway
+    std::vector<request> requests;  ///< for the gateway; the caller may drop them if there is none
     bool members_changed{false};
     std::vector<member_event> events;
     registration_news news;
@@ -45,7 +45,7 @@ class guest_view {
  private:
   struct followed_key {
     std::set<row> rows;
-    std::set<row> arriving;  ///< the first parts of an answer
+    std::set<row> arriving;  ///< the rows received so far of a multi-part answer
     bool is_complete{false};
   };
 

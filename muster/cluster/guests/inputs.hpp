@@ -12,18 +12,18 @@
 
 namespace muster::cluster::guests {
 
-// --- For a member's node. ---
+// --- Inputs of a member's node actor. ---
 
 /// Asks the node to find out whether a member that a guest contacts runs an old release.
 struct release_wanted {
   actor_node member;
 };
-/// Messages of guests have arrived while the node leaves.
+/// Reports that messages from guests have arrived while the node is leaving.
 struct late_traffic {
   link_traffic received;
 };
 
-// --- For its gateway. ---
+// --- Inputs of a member's gateway actor. ---
 
 struct guest_left {
   actor_node guest;
@@ -32,7 +32,7 @@ struct cluster_changed {
   std::optional<member_list> members;
   std::vector<gossip::change> changes;
 };
-/// The node has looked up the answer to a request. Each later change follows as `cluster_changed`.
+/// The node actor's answer to a guest's request. Later changes follow as `cluster_changed`.
 struct looked_up {
   std::string guest;
   std::uint64_t visit{0};
@@ -41,7 +41,7 @@ struct looked_up {
 };
 struct member_leaves {};
 
-// --- For a guest. ---
+// --- Inputs of a guest's actor. ---
 
 struct welcomed {
   std::string line;
@@ -50,7 +50,7 @@ struct welcomed {
 };
 struct line_failed {
   std::string line;
-  std::string reason;  ///< empty if the line has just ended
+  std::string reason;  ///< empty if the connection closed without a stated reason
 };
 struct sought {
   std::string member;

@@ -10,8 +10,8 @@
 
 namespace muster::cluster::guests {
 
-/// Limits the memory of one guest's messages that wait on a member. The guest's link takes no packet while the quota is
-/// exhausted. Thread-safe.
+/// Limits the memory that one guest's unhandled messages use on a member. While the quota is exhausted, the link
+/// accepts no messages from that guest. Thread-safe.
 class quota {
  public:
   using counter = std::atomic<std::size_t>;
@@ -33,7 +33,8 @@ class quota {
 
   [[nodiscard]] bool is_exhausted() const noexcept {
     const std::size_t own_bytes = bytes_;
-    // Half of the total is reserved for the guests with a small backlog, so that floods do not stop them.
+    // Half of the total is reserved for guests with a small backlog, so that a flood from other guests cannot starve
+    // them.
     const bool is_small = own_bytes < total_bytes_max_ / 128;
     const std::size_t total_limit = is_small ? total_bytes_max_ : total_bytes_max_ / 2;
     return own_bytes >= bytes_max_ || *total_bytes_ >= total_limit;

@@ -4,7 +4,8 @@
 
 namespace muster::cluster::guests {
 
-/// This refusal usually ends within seconds, so a guest waits as it does for a silent seed.
+/// The reason with which a member that is still joining rejects a guest. Joining usually takes only seconds, so a guest
+/// that gets exactly this text waits as long as it would for a silent seed.
 inline constexpr std::string_view not_joined_refusal = "it has not joined its cluster yet";
 
 }  // namespace muster::cluster::guests

@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t contacts_max = 100'000;
 constexpr duration seek_timeout = std::chrono::seconds{5};
-/// Guests may fill only this much of a connection's queue, which leaves the rest to the members.
+/// Signals are not sent while a connection has more than this queued. The rest of its queue is reserved for the
+/// members' own traffic.
 constexpr std::size_t queued_bytes_max = std::size_t{2} * 1024 * 1024;
 
 }  // namespace
@@ -140,7 +141,7 @@ void relay::take(const signal& content, contact::stage way, const std::string& a
     contact* const known = add_contact(locked, guest);
     if (known == nullptr || known->way == contact::stage::left) return contact::stage::left;
     known->expires_at = system_.now() + contact_timeout;
-    if (content.visit < known->visit) return known->way;  // it has come late, through an earlier gateway
+    if (content.visit < known->visit) return known->way;  // a late signal, sent through an earlier gateway
     known->visit = content.visit;
     known->address = address;
     return std::exchange(known->way, leaves ? contact::stage::left : way);

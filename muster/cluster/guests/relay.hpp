@@ -30,10 +30,11 @@ class relay {
   /// members for the route.
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
   [[nodiscard]] send_outcome send(const std::string& guest, byte_view frame);
-  /// Makes the guest look for another gateway, if this member is its gateway.
+  /// Disconnects the guest if this member is its gateway. The guest then looks for a gateway again.
   void dismiss(const std::string& guest, std::string_view reason);
   void dismiss_all(std::string_view reason);
-  /// Closes silent lines, and returns the guests that it has forgotten. Call it each second.
+  /// Closes silent lines and expires silent contacts. Returns the guests whose contacts have expired. Call it once a
+  /// second.
   [[nodiscard]] std::vector<actor_node> sweep();
 
   [[nodiscard]] bool is_gateway_of(const std::string& guest, std::uint64_t visit) const;
@@ -51,9 +52,9 @@ class relay {
   struct contact {
     enum class stage : std::uint8_t {
       sought,
-      direct,   ///< `address` is its line
-      relayed,  ///< `address` is its gateway's
-      left,     ///< it is remembered, so that a late packet opens no second link
+      direct,   ///< this member is the guest's gateway; `address` is the guest's line
+      relayed,  ///< `address` is that of the guest's gateway
+      left,     ///< the guest is gone; the contact remains so that a late packet does not open a second link
     };
     actor_node guest;
     stage way{stage::sought};
@@ -66,7 +67,7 @@ class relay {
     std::map<std::string, contact, std::less<>> contacts;
   };
 
-  /// Returns why the guest is refused, or nothing.
+  /// Admits the guest and returns an empty string, or returns the reason for rejecting it.
   [[nodiscard]] std::string admit(const std::string& line, const received_signal& hello,
                                   std::string_view certificate_name);
   void refuse(const std::string& line, std::string_view guest, std::string_view reason);
@@ -86,7 +87,7 @@ class relay {
   const std::shared_ptr<node_state> links_;
   const frame_receiver packets_;
   actor_kernel::guarded<tables> tables_;  // nothing is sent under its lock
-  const std::shared_ptr<quota::counter> backlog_bytes_{std::make_shared<quota::counter>(0)};  // of all guests
+  const std::shared_ptr<quota::counter> backlog_bytes_{std::make_shared<quota::counter>(0)};  // the total of all guests
   std::atomic<std::uint64_t> refusal_count_{0};
 };
 

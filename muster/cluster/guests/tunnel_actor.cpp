@@ -10,7 +10,7 @@
 
 namespace muster::cluster::guests {
 
-/// The transport of the links, whose addresses are the names of their peers.
+/// The transport that the links write to. It passes each frame to `send_frame`, and uses peers' names as addresses.
 class tunnel_actor::tunnel final : public transport {
  public:
   explicit tunnel(tunnel_actor& owner) noexcept : owner_{owner} {}
@@ -71,7 +71,9 @@ void tunnel_actor::receive(context& self, node_message message) {
                         },
                         [&](node_input::tick&) {
                           timer_deadline_ = instant_never;
-                          advance(self);  // after a long pause, the links must give up before they send anything again
+                          // Advance first, so that after a long pause the links give up their messages instead of
+                          // resending them.
+                          advance(self);
                           if (exchange_.links().next_deadline() <= self.now()) exchange_.links().tick();
                           actors_.handle_tick(self.now());
                         },

@@ -21,13 +21,13 @@ class tunnel_actor : public actor<node_message> {
   tunnel_actor(actor_system& system, options settings, actor_node self, std::shared_ptr<node_state> state,
                std::shared_ptr<const arrivals> incoming);
 
-  /// Gets the messages that do not concern the links.
+  /// Handles the messages that do not concern the links.
   virtual void handle_input(context& self, node_message& message) = 0;
   virtual void handle_notice(context& self, const actor_node& peer, notice& received) = 0;
   virtual void handle_lost_notice(const actor_node& peer) = 0;
   virtual void handle_lost(const lost_message& message);
   virtual void handle_traffic(const link_traffic& /*traffic*/) {}
-  /// Does what is due, and returns when to call it again at the latest.
+  /// Performs any work that is due, and returns the deadline for the next call.
   virtual instant advance(context& self) = 0;
   [[nodiscard]] virtual send_outcome send_frame(const std::string& peer, byte_view frame) = 0;
 

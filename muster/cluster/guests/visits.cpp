@@ -13,13 +13,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A silent seed gets this head start before the next one is called too.
+/// How long the guest waits for a seed's answer before it also calls the next seed.
 constexpr duration head_start = 100ms;
 constexpr duration round_pause = 250ms;
 constexpr duration ping_retry = 500ms;
 constexpr duration gateway_timeout = ping_interval + 3 * ping_retry;
 constexpr duration move_timeout = 3s;
-/// A seed may stand for several addresses, so even failures of all seeds count only after this time.
+/// How long a guest waits before it reports that all seeds have failed. A seed's name may have several addresses, and
+/// another of them may still answer.
 constexpr duration refusal_delay = 1s;
 constexpr duration silence_delay = 4s;
 constexpr std::size_t failures_max = 64;
@@ -35,7 +36,8 @@ void visits::handle_welcome(const welcomed& answer, instant now) {
   if (stage_ == stage::visiting) {
     return answer.line == current_.line ? handle_traffic(now) : out_.hang_ups.push_back(answer.line);
   }
-  // After a pause of this process, the answer may be too old.
+  // Ignore an answer to an earlier visit. Also ignore it if this process was paused for so long that the gateway may
+  // have closed the line.
   if (answer.visit != number() || now - next_call_ > line_timeout) return;
   stage_ = stage::visiting;
   current_ = answer;
@@ -56,7 +58,7 @@ void visits::handle_failure(const line_failed& failure, instant now) {
     call_count_ = 0;
     // A gateway that dismisses each visit at once must not be called in a tight loop.
     const instant earliest_call = since_ + head_start;
-    since_ = std::min(now, next_call_);  // a pause of this process counts
+    since_ = std::min(now, next_call_);  // time spent paused counts towards `move_timeout`
     next_call_ = std::max(now, earliest_call);
     return;
   }
@@ -70,7 +72,8 @@ void visits::handle_failure(const line_failed& failure, instant now) {
 
 visits::effects visits::poll_effects(instant now) {
   if (stage_ == stage::visiting && now >= next_call_) {
-    const duration pause = now - next_call_;  // in which this process has not run, so the gateway is not to blame
+    // Time for which this process was paused does not count as silence from the gateway.
+    const duration pause = now - next_call_;
     heard_at_ = std::min(now, heard_at_ + pause);
     if (pause > line_timeout || now - heard_at_ >= gateway_timeout) {
       handle_failure({current_.line, {}}, now);

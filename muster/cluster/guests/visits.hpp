@@ -10,12 +10,13 @@
 
 namespace muster::cluster::guests {
 
-/// Finds a gateway for a guest, and another one when that fails. It does no I/O.
+/// Finds a gateway for a guest, and fails over to another when the gateway is lost. A *visit* is the guest's session
+/// with one gateway. This class does no I/O.
 ///
 ///     away -> visiting <-> moving -> away
 ///
-/// The guest keeps its links while it moves to another gateway. All members count as unreachable only in the state
-/// `away`, which is also the initial state.
+/// The guest keeps its links while it moves to another gateway. Only in the state `away`, which is also the initial
+/// state, does it treat all members as unreachable.
 class visits {
  public:
   /// The guest tries the seeds in the given order.
@@ -23,7 +24,8 @@ class visits {
 
   void handle_welcome(const welcomed& answer, instant now);
   void handle_failure(const line_failed& failure, instant now);
-  /// The gateway has sent something. On a slow line, its answer to a ping may be far behind.
+  /// Counts any traffic from the gateway as a sign of life, because on a slow connection the answer to a ping may be
+  /// queued behind much other data.
   void handle_traffic(instant now) noexcept { heard_at_ = now; }
 
   /// The caller must carry out these effects in the order of the fields.
@@ -39,9 +41,9 @@ class visits {
 
   /// Null unless the guest has a gateway.
   [[nodiscard]] const welcomed* current() const noexcept { return stage_ == stage::visiting ? &current_ : nullptr; }
-  /// The number of the current visit, or else of the next.
+  /// The number of the current visit. Between visits, the number of the next one.
   [[nodiscard]] std::uint64_t number() const noexcept { return current_.visit; }
-  /// Why the guest has no gateway. Empty until all seeds have had their chance.
+  /// Why the guest has no gateway. Empty if it has one, or if the seeds have not yet had enough time to answer.
   [[nodiscard]] std::string obstacle(instant now) const;
 
  private:
@@ -53,9 +55,9 @@ class visits {
   stage stage_{stage::away};
   welcomed current_{.line = {}, .gateway = {}, .visit = 1};
   std::size_t next_seed_{0};
-  std::size_t call_count_{0};                    // since the last visit
-  std::map<std::string, std::string> failures_;  // since then, by line
-  instant since_;                                // the last visit has begun or ended then
+  std::size_t call_count_{0};                    // the seeds called since the last visit
+  std::map<std::string, std::string> failures_;  // for each line, why it has failed since the last visit
+  instant since_;                                // when the last visit began or ended
   instant heard_at_{};
   instant pinged_at_{};
   instant next_call_;

@@ -60,7 +60,7 @@ std::optional<received_signal> decode_signal(byte_view frame) {
   if (!decoded || decoded->header.layer != channel::actors) return std::nullopt;
   byte_reader in{decoded->payload};
   if (in.u8() != signal_version) return std::nullopt;
-  // The elements of a braced list are evaluated in their order.
+  // A braced list is evaluated from left to right, so the fields are read in order.
   const signal content{get_enum(in, signal_kind::bye), in.size(), in.string(), in.size(), in.string(), in.rest()};
   if (in.failed() || !is_guest_name(content.guest) || content.guest.size() > membership::name_bytes_max) {
     return std::nullopt;
@@ -80,7 +80,7 @@ std::optional<notice> decode_notice(byte_view input) {
   notice out;
   in.get(out.visit);
   in.get(out.content);
-  // A later release may append fields.
+  // Ignore any trailing bytes, because a later release may append fields.
   return in.failed() ? std::nullopt : std::optional{std::move(out)};
 }
 

@@ -16,7 +16,8 @@
 namespace muster::cluster::guests {
 
 /// The protocol between guests and members; see docs/internals/protocols/guests.md. A guest's *gateway* is the member
-/// to which it is connected, and a *visit* is its session with one gateway. Everything in this folder is internal.
+/// to which it is connected, and a *line* is that connection. A *visit* is the guest's session with one gateway.
+/// Everything in this folder is internal.
 
 inline constexpr duration ping_interval = std::chrono::seconds{2};
 /// A gateway closes a line that is silent for this long.
@@ -28,16 +29,16 @@ inline constexpr duration contact_timeout = std::chrono::seconds{30};
 /// The limit on the keys that a guest follows. Above it, the guest stops following its oldest key.
 inline constexpr std::size_t followed_keys_max = 16'384;
 
-// --- Frames, which may be lost. ---
+// --- Signals: single frames, which may be lost. ---
 
 enum class signal_kind : std::uint8_t {
   hello,
   welcome,  ///< answers `hello` and `ping`
   refused,  ///< the body says why
   ping,
-  to_member,  ///< the body is a frame of their link. Without one, the guest says where it is.
-  to_guest,   ///< likewise. Without a body, the member asks where the guest is.
-  bye,        ///< for a member
+  to_member,  ///< carries a link's frame; with an empty body, it only tells the member the route to the guest
+  to_guest,   ///< carries a link's frame; with an empty body, it asks the guest to announce its route
+  bye,        ///< tells one member that the guest is leaving
 };
 
 struct signal {
@@ -69,7 +70,7 @@ struct request {
 
 struct listed_member {
   member state;
-  bool is_hidden{false};  ///< listings have its actors only in `all_refs`
+  bool is_hidden{false};  ///< the member's actors appear in a listing's `all_refs`, but not in `refs`
   bool is_old{false};
 };
 using member_list = std::vector<listed_member>;
@@ -83,7 +84,8 @@ struct row {
   friend auto operator<=>(const row&, const row&) = default;
 };
 
-/// A long answer comes in parts.
+/// A long answer is split into any number of `more` parts and one `last` part. `added` and `removed` mark later
+/// changes.
 enum class part : std::uint8_t { more, last, added, removed };
 
 /// The answer to `follow_key`, or a later change.
