@@ -123,18 +123,20 @@ bytes encode(const actor_envelope& envelope) {
 result<actor_envelope> decode_actor_envelope(byte_view input) {
   byte_reader reader{input};
   if (const auto version = reader.u8(); version != envelope_version && !reader.failed()) {
-    return fail(errc::incompatible, "a message for actors has version {}; this build knows {}", version,
-                envelope_version);
+    return fail(errc::incompatible,
+                "a message for actors has version {}, but this release supports only version {}; upgrade this node",
+                version, envelope_version);
   }
   actor_envelope out;
   out.to = reader.size();
   out.sequence = reader.size();
   const auto kind = reader.u8();
   if (!read_body_of_kind(kind, reader, out.message, std::make_index_sequence<std::variant_size_v<actor_message>>{})) {
-    return fail(errc::incompatible, "a message for actors is of kind {}, which this build does not know", kind);
+    return fail(errc::incompatible,
+                "a message for actors is of kind {}, which this release does not support; upgrade this node", kind);
   }
   if (auto finished = reader.finish("a message for actors"); !finished) return fail(std::move(finished).error());
-  if (out.sequence == 0) return fail(errc::corrupt, "a message for actors has number 0; the first is 1");
+  if (out.sequence == 0) return fail(errc::corrupt, "a message for actors has the invalid sequence number 0");
   return out;
 }
 

@@ -25,7 +25,7 @@ void write_outcomes(metrics_text& out, const auto& all, std::span<const std::str
 }
 
 void write_requests(metrics_text& out, const std::vector<const work_figures*>& all) {
-  out.begin("requests_total", "The messages for a service, a singleton or entities, by what has become of them.");
+  out.begin("requests_total", "The messages for a service, a singleton or entities, by outcome.");
   write_outcomes(out, all, request_outcome_names);
   out.begin_histogram("request_wait_seconds", "How long requests have waited on this node.");
   for (const work_figures* const figures : all) out.sample(kind_and_name(figures), figures->wait_time());
@@ -42,7 +42,7 @@ void write_threads(metrics_text& out, const executor_figures& threads) {
         .sample(R"(pool="blocking")", threads.blocking.*field);
   };
   of_pools("threads_max", "How many turns may run at once.", &executor_figures::lane::threads_max);
-  of_pools("running_turns", "The turns that run now.", &executor_figures::lane::running_turns);
+  of_pools("running_turns", "The turns that are running now.", &executor_figures::lane::running_turns);
   of_pools("waiting_turns", "The turns that wait for a thread.", &executor_figures::lane::waiting_turns);
   of_pools("turns_total", "The turns that have begun.", &executor_figures::lane::started_turns);
   out.begin("blocked_turns", "The turns that block a shared thread, so that the pool has added another.")
@@ -66,7 +66,7 @@ void write_threads(metrics_text& out, const executor_figures& threads) {
 
 void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel) {
   write_requests(out, kernel.instruments().figures.all());
-  out.begin("asks_total", "The asks that this node has made, by what the caller has got.");
+  out.begin("asks_total", "The asks that this node has made, by outcome.");
   write_outcomes(out, kernel.instruments().asks.all(), actor_kernel::ask_outcome_names);
   // A node's handle may outlive the actor system and its executor.
   write_threads(out, kernel.has_stopped() ? executor_figures{} : kernel.executor().thread_figures());

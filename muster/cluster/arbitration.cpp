@@ -59,7 +59,10 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   if (is_conflict) return;
   if (!answer) return set_failure(answer.error().message);
   auto parsed = answer->value.empty() ? roster{} : parse_roster(answer->value);
-  if (!parsed) return set_failure("the record is not a roster of this version of Muster; see cluster.arbiter.key");
+  if (!parsed) {
+    return set_failure(
+        "the record is not a roster of this version of Muster; check that no other program uses cluster.arbiter.key");
+  }
 
   if (std::exchange(record_, *answer) != *answer || !unchanged_since_) unchanged_since_ = now;
   roster_ = *std::move(parsed);
@@ -218,11 +221,16 @@ std::set<actor_node> arbitration::possible_owners() const {
 
 std::string arbitration::obstacle() const {
   if (!wants_lease_) return {};
-  if (!failure_.empty()) return "it gets no lease from the arbiter: " + failure_;
-  if (roster_.is_new) return "the arbiter's record is new, so it waits for cluster.arbiter.lease";
+  if (!failure_.empty()) return "it cannot get a lease from the arbiter: " + failure_;
+  if (roster_.is_new) {
+    return "the arbiter's record is new, so this node waits until any earlier leases have expired "
+           "(cluster.arbiter.lease)";
+  }
   const auto other = std::ranges::find_if(roster_.entries, [&](const auto& entry) { return is_out_of_reach(entry); });
-  if (other == roster_.entries.end()) return "it waits for the arbiter";
-  return fmt::format("the arbiter lists the host {}, which it does not reach", other->node.name);
+  if (other == roster_.entries.end()) return "it is waiting for a lease from the arbiter";
+  return fmt::format(
+      "the arbiter lists the host {}, which this node cannot reach; check that host and the network to it",
+      other->node.name);
 }
 
 }  // namespace muster::cluster

@@ -33,7 +33,9 @@ bytes encode_frame(const frame_header& header, byte_view payload) {
 result<frame_view> decode_frame(byte_view frame) {
   byte_reader reader{frame};
   if (const auto version = reader.u8(); version != frame_version && !reader.failed()) {
-    return fail(errc::incompatible, "a frame has version {}; this build knows {}", version, frame_version);
+    return fail(errc::incompatible,
+                "a frame has version {}, but this release supports only version {}; upgrade this node", version,
+                frame_version);
   }
   frame_view out;
   const auto layer = reader.u8();
@@ -43,7 +45,8 @@ result<frame_view> decode_frame(byte_view frame) {
   out.header.incarnation = reader.size();
   if (reader.failed()) return fail(errc::corrupt, "a frame of {} bytes ends within its header", frame.size());
   if (layer > static_cast<std::uint8_t>(channel::actors)) {
-    return fail(errc::incompatible, "a frame is for layer {}, which this build does not know", layer);
+    return fail(errc::incompatible, "a frame is for layer {}, which this release does not support; upgrade this node",
+                layer);
   }
   if (out.header.name.empty() || out.header.name.size() > membership::name_bytes_max || out.header.incarnation == 0) {
     return fail(errc::corrupt,

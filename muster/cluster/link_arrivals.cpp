@@ -119,8 +119,10 @@ class batch_delivery {
                                                      const links::message& item) const {
     if (heading.receiver) {
       heading.receiver->try_fail_ask(
-          {errc::incompatible, fmt::format("the answer's type '{}' has different fields on the node '{}'", item.to.name,
-                                           link_->settings().peer.name)});
+          {errc::incompatible,
+           fmt::format(
+               "the answer's type '{}' has different fields on the node '{}'; give one version a new message_name",
+               item.to.name, link_->settings().peer.name)});
     }
     return delivery_failure::undecodable;
   }

@@ -76,8 +76,8 @@ std::string_view node::why_not_ready() const {
   if (current->is_shutting_down || current->was_asked_to_leave) return "it is leaving";
   const auto snapshot = members();
   if (snapshot->phase == phase::joining) return "it has not joined its cluster yet";
-  if (snapshot->phase != phase::joined) return "it has had to leave its cluster";
-  if (!snapshot->serves) return "it does not reach a majority of the members";
+  if (snapshot->phase != phase::joined) return "it was forced to leave its cluster";
+  if (!snapshot->serves) return "it cannot reach a majority of the members";
   // A guest that has lost contact with the cluster stays ready. All other guests have probably lost contact too, and
   // would become unready together.
   if (snapshot->view == view_state::gathering && !is_guest()) return readiness::phrase_of(readiness::need::listings);
@@ -201,7 +201,10 @@ std::shared_ptr<node_state> await_ended_node(const actor_system& system) {
 result<std::shared_ptr<node>> start_node(actor_system& system, options options, attachment dependencies, duration delay,
                                          bool is_rejoin) {
   if (dependencies.over == nullptr || (options.rejoin && !dependencies.make_transport)) {
-    return fail(errc::invalid_argument, "the node of '{}' has no transport", system.name());
+    return fail(errc::invalid_argument,
+                "the node of '{}' has no transport; set attachment::over, and for options::rejoin also "
+                "attachment::make_transport",
+                system.name());
   }
   if (options.name.empty()) options.name = system.node().name;
   if (options.cluster.empty()) options.cluster = system.name();
@@ -213,8 +216,10 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
                 system.name());
   }
   if (ended_node && options.name != system.node().name) {
-    return fail(errc::invalid_argument, "the node of '{}' was called '{}' and cannot join again as '{}'", system.name(),
-                system.node().name, options.name);
+    return fail(
+        errc::invalid_argument,
+        "the node of '{}' was called '{}' and cannot join again as '{}'; keep the name, or create a new actor system",
+        system.name(), system.node().name, options.name);
   }
   if (ended_node) options.membership.former_size = ended_node->former_size;
   options.membership.has_just_started = !is_rejoin;

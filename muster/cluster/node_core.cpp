@@ -96,8 +96,11 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
   const std::string_view sender_name = authenticated_name.empty() ? "an unnamed peer" : authenticated_name;
   if (frame.size() > frame_bytes_max()) {
     ++counters_.oversized;
-    log_offence("oversized_frame", sender_name,
-                fmt::format("{} bytes; at most {} are allowed", frame.size(), frame_bytes_max()));
+    log_offence(
+        "oversized_frame", sender_name,
+        fmt::format(
+            "the frame has {} bytes, but at most {} are allowed; use the same cluster.frame-bytes-max on all nodes",
+            frame.size(), frame_bytes_max()));
     return;
   }
   const auto decoded = decode_frame(frame);
@@ -109,7 +112,9 @@ void node_core::handle_frame(byte_view frame, std::string_view authenticated_nam
   const frame_header& header = decoded->header;
   if (!allows_name(authenticated_name, header.name) || is_guest_name(header.name)) {
     ++counters_.impersonated;
-    log_offence("impersonated", sender_name, fmt::format("it claimed to be '{}'", header.name));
+    log_offence(
+        "impersonated", sender_name,
+        fmt::format("it claimed to be '{}', which is a guest's name or does not match its certificate", header.name));
     return;
   }
   if (header.cluster != cluster_key_) {

@@ -41,7 +41,8 @@ std::string_view warning_of(gossip::event_kind kind) {
     case event_kind::forgotten_came_back:
       return "a removed member has reappeared, and must join again; if this repeats, check the network";
     case event_kind::over_bound:
-      return "a member's registrations exceed a limit, so listings lack some; register fewer, or raise the limit";
+      return "a member's registrations exceed a limit, so listings lack some; register fewer actors, or give all nodes "
+             "the same gossip::options";
     case event_kind::diverged:
       return "the copy of a member's registrations is wrong, and is fetched again; if this repeats, report a bug";
     case event_kind::malformed:
@@ -267,7 +268,7 @@ void node_core::poll_actors(instant now) {
   for (const auto& node : effects.at_watch_limit) {
     log_offence("too_many_watches", node.name,
                 fmt::format("the limit of {} watches between it and this node is reached (watches_per_node_max); "
-                            "further watches end at once",
+                            "further watches immediately report their actors as terminated",
                             options_.watches_per_node_max));
   }
 }
@@ -384,8 +385,8 @@ void node_core::set_serves(bool serves) {
                          .with("cluster", options_.cluster));
   if (!serves) {
     out_.log.back().with("message",
-                         "this node cannot reach a majority of the members, so its listings are empty; fix the "
-                         "network, or start the missing nodes");
+                         "this node cannot reach a majority of the members, so its listings are empty and it runs no "
+                         "singletons or entities; fix the network, or start the missing nodes");
   }
 }
 
@@ -540,10 +541,11 @@ void node_core::end(std::string reason, instant now) {
   }
   while (gossip_->has_slices()) gossip_->do_slice(now);  // an ended node gets no more ticks
   actors_.handle_cluster_left();
-  out_.log.push_back(event{end_reason_.empty() ? severity::info : severity::error, "cluster_left"}
-                         .with("node", self_.name)
-                         .with("cluster", options_.cluster)
-                         .with("why", end_reason_.empty() ? std::string_view{"it was asked to"} : end_reason_));
+  out_.log.push_back(
+      event{end_reason_.empty() ? severity::info : severity::error, "cluster_left"}
+          .with("node", self_.name)
+          .with("cluster", options_.cluster)
+          .with("why", end_reason_.empty() ? std::string_view{"the program asked it to leave"} : end_reason_));
   if (!end_reason_.empty()) {
     out_.log.back().with(
         "message",

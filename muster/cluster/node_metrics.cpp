@@ -21,12 +21,12 @@ void write_members(metrics_text& out, const member_snapshot& snapshot) {
       .sample(R"(state="reachable")", count([](const member& m) { return m.is_reachable && !m.has_broken_link; }))
       .sample(R"(state="link_broken")", count([](const member& m) { return m.is_reachable && m.has_broken_link; }))
       .sample(R"(state="unreachable")", count([](const member& m) { return !m.is_reachable; }));
-  out.begin("serves", "1 if this node has joined and serves, otherwise 0.")
+  out.begin("serves", "1 if this node has joined and has not lost its majority, otherwise 0.")
       .sample({}, snapshot.serves && snapshot.phase == phase::joined ? 1U : 0U);
 }
 
 void write_certificate(metrics_text& out, const certificate_status& status) {
-  out.begin("certificate_expiry_timestamp_seconds", "When the first certificate of this node's chain expires.")
+  out.begin("certificate_expiry_timestamp_seconds", "The earliest expiry time in this node's certificate chain.")
       .sample({}, static_cast<std::uint64_t>(std::max<std::int64_t>(status.expires_s, 0)));
   out.begin("certificate_problem", "1 if this node's certificate chain has this problem, otherwise 0.")
       .sample(R"(kind="expiring")", status.found == certificate_status::verdict::expiring ? 1U : 0U)
@@ -47,7 +47,7 @@ void write_tenants(metrics_text& out, std::vector<tenant_figures> tenants) {
     out.sample(labels(tenant) + R"(,direction="in")", tenant.slots_gained);
     out.sample(labels(tenant) + R"(,direction="out")", tenant.slots_lost);
   }
-  out.begin("destroyed_coroutines_total", "The coroutines of singletons and entities that a move has cut off.");
+  out.begin("destroyed_coroutines_total", "The coroutines of singletons and entities that a handoff has destroyed.");
   for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.destroyed_coroutines);
 }
 

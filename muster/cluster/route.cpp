@@ -44,7 +44,8 @@ result<void> check_for_old_peer(const node_state& state, const peer_link& link,
   if (!is_for_guest && !is_guest_name(link.settings().self.name)) return {};
   const error cause{
       errc::incompatible,
-      fmt::format("the member '{}' runs a release before 0.6.0, which serves no guests", link.settings().peer.name)};
+      fmt::format("the member '{}' runs a release before 0.6.0, which does not support guests; upgrade that member",
+                  link.settings().peer.name)};
   if (request != nullptr) {
     fail_request(*state.kernel.lock(), *request, cause, actor_kernel::request_fate::not_delivered);
   }

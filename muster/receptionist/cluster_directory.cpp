@@ -104,11 +104,12 @@ void cluster_directory::handle_complete_view() { node_->readiness().meet(cluster
 
 std::string cluster_directory::why_incomplete() const {
   const auto members = node_->members();
-  if (!members->why_ended.empty()) return "it has had to leave its cluster: " + members->why_ended;
+  if (!members->why_ended.empty()) return "it was forced to leave its cluster: " + members->why_ended;
   if (members->phase == cluster::phase::ended) return "it has left its cluster";
   if (!members->why_no_gateway.empty()) return members->why_no_gateway;
   if (members->phase == cluster::phase::joining || is_guest()) return "no seed has answered";
-  return members->serves ? "not all members have answered" : "it does not reach a majority of the members";
+  return members->serves ? "not all members have sent their registrations yet"
+                         : "it cannot reach a majority of the members";
 }
 
 void cluster_directory::attach(std::function<void(directory_update)> on_update) {

@@ -260,7 +260,7 @@ void receptionist_actor::handle(context& self, register_& command) {
   }
   if (command.key.id().empty()) {
     return refuse(self, command, refusal::invalid_key,
-                  fmt::format("{} cannot be registered under a key without an id", command.ref.address()));
+                  fmt::format("{} cannot be registered under a key with an empty id", command.ref.address()));
   }
   if (shared_->views->is_guest()) {
     return refuse(self, command, refusal::closed,
@@ -415,8 +415,8 @@ void receptionist_actor::reject(context& self, const subscribe& command, listing
                  .with("reason", to_string(reason))
                  .with("limit", limit)
                  .with("message",
-                       "the subscriber gets no listings, because a limit on subscribers is reached; raise that limit "
-                       "in cluster.receptionist.*"));
+                       "the subscriber gets no listings, because a limit on subscribers is reached; raise "
+                       "cluster.receptionist.max-subscribers-per-key or cluster.receptionist.max-subscribers-total"));
   shared_->resolver->system()->dead_letter_sink().publish(command.subscriber, command.kind->rejected_type(),
                                                           dead_letter_reason::unhandled);
 }

@@ -116,7 +116,9 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   if (valid && !role_.empty()) valid = cluster::check_role(role_);
   if (!valid) throw refused{valid.error()};
   if (cluster_node == nullptr) {
-    throw refused{{errc::invalid_argument, fmt::format("the router to {} needs the node from cluster::join", path_)}};
+    throw refused{
+        {errc::invalid_argument,
+         fmt::format("the router to {} was given a null cluster node; pass the node from cluster::join", path_)}};
   }
   const auto members = cluster_node->members();
   *is_gathering_ = members->view == cluster::view_state::gathering;

@@ -122,10 +122,11 @@ void warn_of_wrong_case(actor_system& system, const config::property_map& proper
   for (const auto& [key, value] : properties) {
     for (const std::string_view prefix : {"cluster.", "Ice.", "IceSSL."}) {
       if (key.starts_with(prefix) || !in_lower_case(key).starts_with(in_lower_case(prefix))) continue;
-      system.write(event{severity::warning, "property_in_wrong_case"}
-                       .with("key", key)
-                       .with("must_begin_with", prefix)
-                       .with("message", "the property is ignored; correct the upper and lower case of its prefix"));
+      system.write(
+          event{severity::warning, "property_in_wrong_case"}
+              .with("key", key)
+              .with("must_begin_with", prefix)
+              .with("message", "the property is ignored, because its prefix is case-sensitive; correct the prefix"));
     }
   }
 }

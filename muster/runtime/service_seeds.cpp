@@ -75,7 +75,7 @@ class instance_reader {
               .with("seed", seed_)
               .with("why",
                     "the agent knows no instance of this service; run the program under that name, or let it register")
-              .with("message", "the seed could not be resolved; check its name in --seed (cluster.seeds)"));
+              .with("message", "the seed's service has no instances; check its name in --seed (cluster.seeds)"));
     }
     const auto outer = std::ranges::find_if(instances, [](const service_instance& one) {
       return !config::endpoint_text{.transport = {}, .host = one.address, .port = {}}.is_loopback();

@@ -126,7 +126,7 @@ void gateway_actor::handle_notice(context& self, const actor_node& peer, notice&
 void gateway_actor::handle_answer(const looked_up& found) {
   const auto known = followers_.find(found.guest);
   if (known == followers_.end() || known->second.visit != found.visit) return;
-  if (found.answer.empty()) return relay_->dismiss(found.guest, "it has lost its cluster");
+  if (found.answer.empty()) return relay_->dismiss(found.guest, "it has lost contact with its cluster");
   if (found.asked.wanted == request::verb::follow_key) {
     if (!known->second.keys.contains(found.asked.key)) return;
     informed_[found.asked.key].insert(found.guest);
@@ -157,7 +157,7 @@ void gateway_actor::inform(const std::string& guest, const notice_content& conte
 }
 
 void gateway_actor::handle_lost_notice(const actor_node& peer) {
-  relay_->dismiss(peer.name, "this guest has missed a change");
+  relay_->dismiss(peer.name, "an update for this guest was lost, so the guest must reconnect");
 }
 
 void gateway_actor::drop_key(const std::string& guest, const std::string& key) {

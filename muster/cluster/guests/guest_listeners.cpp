@@ -75,7 +75,7 @@ void guest_listeners::call_user_code(std::string_view doing, const std::function
 }
 
 result<bool> guest_listeners::add(const gossip::shared_text& key, const gossip::entry& /*entry*/) {
-  return fail(errc::unsupported, "a guest cannot register an actor under '{}'", key);
+  return fail(errc::unsupported, "a guest cannot register an actor under '{}'; only a member can", key);
 }
 
 void guest_listeners::for_each_entry(
