@@ -128,4 +128,8 @@ std::vector<std::string> endpoints_of(const options& settings) {
 
 }  // namespace muster::arbiter
 
-muster::arbiter::connector muster_arbiter_connector() { return &muster::arbiter::connect; }
+muster::arbiter::connector muster_arbiter_connector() {
+  return [](const muster::arbiter::options& settings, muster::duration lease) {
+    return muster::arbiter::connect(settings, lease);
+  };
+}

@@ -115,7 +115,8 @@ bool local_actors::stop_all(std::size_t slot) {
 }
 
 bool local_actors::has_time(std::size_t slot) const {
-  // Stop early: without a successor, an ask that arrived just before the timeout would be cancelled midway.
+  // Take no more messages in the last fifth of the timeout, because a request that began then could be cancelled
+  // midway.
   return setup_.kernel->executor().now() - leaving_since_[slot] < setup_.options.handover_timeout / 5 * 4;
 }
 

@@ -67,7 +67,9 @@ class FiguresTest(unittest.TestCase):
                 r"change, no slave, 16 in flight \| 1/s", r"idle registry: resident memory \| MiB",
                 "reads through the agent, per second")
         ratios = [re.search(rf"\| {row} \|[^|]+\|[^|]+\| ([\d.]+) \|", page)[1] for row in rows]
-        self.assertEqual(re.findall(r"\| ([\d.]+) times", README), [f"{float(ratio):.1f}" for ratio in ratios])
+        noise = int(re.search(r"differences below (\d+)% as noise", page)[1]) / 100
+        claims = ["about the same" if abs(ratio - 1) < noise else f"{ratio:.1f} times" for ratio in map(float, ratios)]
+        self.assertEqual(re.findall(r"\| ([\d.]+ times|about the same)", README), claims)
 
 
 if __name__ == "__main__":

@@ -77,6 +77,8 @@ OWN_PRINTING = r"""
 namespace receptionist = muster::receptionist;
 std::ostream& operator<<(std::ostream& out, const muster::any_ref&) { return out << "ref "; }
 template <typename Stream> Stream& operator<<(Stream& out, receptionist::rejection) { out << "reason "; return out; }
+std::ostream& operator<<(std::ostream& out, std::byte) { return out; }
+template <> struct muster::codec<std::byte> { static void sees_global_operators() { std::cout << std::byte{}; } };
 namespace muster {
 inline std::ostream& operator<<(std::ostream& out, const error&) { return out << "error "; }
 template <typename T> std::ostream& operator<<(std::ostream& out, const service_key<T>&) { return out << "key "; }
@@ -87,8 +89,6 @@ template <> struct fmt::formatter<receptionist::rejection> : fmt::formatter<int>
 template <std::same_as<receptionist::refusal> Enum> struct fmt::formatter<Enum> : fmt::formatter<int> {
   auto format(Enum, auto& context) const { return fmt::formatter<int>::format(2, context); }
 };
-std::ostream& operator<<(std::ostream& out, std::byte) { return out; }
-template <> struct muster::codec<std::byte> { static void sees_global_operators() { std::cout << std::byte{}; } };
 int main() {
   std::cout << muster::error{} << muster::actor_ref<int>{} << muster::cluster_key<int>{"k"}
             << receptionist::rejection{} << fmt::format("{} {}", receptionist::rejection{}, receptionist::refusal{});

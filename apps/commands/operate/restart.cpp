@@ -83,7 +83,7 @@ class restart_report {
   json::array restarted_;
 };
 
-/// Says why the plan leaves servers out. Fails if the operator has named a disabled one, or if none is left.
+/// Reports why servers are skipped. Fails if the operator has named a disabled server, or if there is none to restart.
 result<void> report_plan(const command_line& line, const rollout::record& planned, const restart_view& grid,
                          restart_report& report) {
   for (const auto& id : planned.left_out) {

@@ -8,7 +8,7 @@
 namespace muster::front_end {
 
 [[nodiscard]] api::credentials credentials_of(const os::http_request& request);
-/// Gives the request to `api::screen`.
+/// Returns the caller's credentials, or an error if the request breaks the admission rules; see `api::screen`.
 [[nodiscard]] result<api::credentials> sender_of(const os::http_request& request, const api::admission_rules& rules,
                                                  bool uses_tls);
 

@@ -148,7 +148,7 @@ void starting::decide_start_as_master(const std::vector<self_description>& other
                                *verdict.overridden + shared_.location_suffix(*verdict.conflicting_replica)));
   }
   if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
-    // A read-only start does not change the role of the database. If a new term is needed, the next start without
+    // A read-only start does not store a new role in the database. If a new term is needed, the next start without
     // --readonly begins it.
     return finish();
   }

@@ -44,7 +44,7 @@ result<void> prepare(catalog::service_edit& edit, std::string_view source) {
   return {};
 }
 
-/// The edits that remove what files have defined before, and define no longer.
+/// Returns the edits that remove the entries which have disappeared from the service definition files.
 std::vector<catalog::service_edit> removals_for(const catalog::state& state,
                                                 std::vector<catalog::service_edit>& edits) {
   std::set<std::string> instances;
