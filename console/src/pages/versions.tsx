@@ -42,7 +42,9 @@ function RollbackCard({ application, version }: { application: Application; vers
   return (
     <Card title={`Back to version ${version}`} aside={controls}>
       <Failure sentence={failure} />
-      {answer?.outcome === "unchanged" && <p className="toolbar muted">The application already matches this version.</p>}
+      {answer?.outcome === "unchanged" && (
+        <p className="toolbar muted">The application already matches this version.</p>
+      )}
       {answer?.outcome === "updated" && <Difference change={answer} hidesValues={!showsValues} />}
     </Card>
   );
