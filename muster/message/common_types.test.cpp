@@ -15,6 +15,10 @@
 #include <boost/container/flat_map.hpp>
 #include <boost/container/small_vector.hpp>
 #include <boost/container/static_vector.hpp>
+#include <boost/multi_index/identity.hpp>
+#include <boost/multi_index/ordered_index.hpp>
+#include <boost/multi_index/sequenced_index.hpp>
+#include <boost/multi_index_container.hpp>
 #include <boost/optional.hpp>
 #include <boost/unordered_map.hpp>
 
@@ -63,6 +67,11 @@ struct named_list : std::vector<int> {
 struct named_table : boost::unordered_map<int, int> {
   std::string name;
 };
+struct route : boost::container::small_vector<int, 4> {};
+struct named_route : route {
+  std::string name;
+};
+struct id_index : boost::multi_index_container<int> {};
 struct history : ring {
   history() : ring(4) {}
 };
@@ -111,10 +120,25 @@ TEST(a_common_type, arrives_equal) {
   EXPECT_EQ(outcome_of(id_list{{1, 2}}), "equal");
 }
 
+TEST(a_common_type, that_derives_from_a_boost_container_without_adding_members_stays_sendable) {
+  EXPECT_EQ(outcome_of(route{{1, 2, 3, 4, 5}}), "equal");
+  EXPECT_EQ(outcome_of(id_index{{1, 2}}), "equal");
+  EXPECT_FALSE(sendable<holding<named_route>>);
+}
+
 TEST(a_common_type, that_would_arrive_changed_is_not_sendable) {
   EXPECT_TRUE((all_have<std::variant<int, ring>, std::optional<ring>, std::vector<ring>, named_list, named_table,
                         std::vector<set_with_function>, std::chrono::duration<long double>>(support::lossy)));
   EXPECT_FALSE(sendable<holding<wide_int>>);
+}
+
+TEST(a_multi_index_container, is_not_sendable_if_it_would_lose_the_order_of_an_index) {
+  namespace indices = boost::multi_index;
+  using sorted = indices::ordered_unique<indices::identity<int>>;
+  using by_arrival = boost::multi_index_container<int, indices::indexed_by<indices::sequenced<>, sorted>>;
+  using by_value = boost::multi_index_container<int, indices::indexed_by<sorted, indices::sequenced<>>>;
+  EXPECT_EQ(outcome_of(by_arrival{3, 1, 2}), "equal");
+  EXPECT_TRUE(all_have<by_value>(support::lossy));
 }
 
 TEST(a_common_type, that_has_no_encoding_is_not_sendable) {

@@ -93,20 +93,48 @@ using container_base = typename decltype(declaring_class(&T::size))::type;
 
 template <typename T>
 concept extends_library_container =
-    !std::same_as<container_base<T>, T> && is_library_class<container_base<T>> && !is_library_class<T>;
+    !is_library_class<T> && !std::same_as<container_base<T>, T> && is_library_class<container_base<T>>;
+
+/// The size of the library's container from which T derives. Two of Boost's containers inherit `size` from a smaller
+/// base of their own, so they are found by their injected class names.
+template <typename T>
+[[nodiscard]] consteval std::size_t library_base_bytes() {
+  if constexpr (requires { typename T::small_vector; }) {
+    return sizeof(typename T::small_vector);
+  } else if constexpr (requires { typename T::multi_index_container; }) {
+    return sizeof(typename T::multi_index_container);
+  } else {
+    return sizeof(container_base<T>);
+  }
+}
 
 template <typename T, std::size_t... Indices>
 [[nodiscard]] consteval bool has_members_beside_container(std::index_sequence<Indices...> /*members*/) {
   return sizeof...(Indices) > 1 && (fillable_container<member_type<Indices, T>> || ...);
 }
 
+template <typename Index>
+inline constexpr bool keeps_own_order =
+    actor_kernel::compiler_name<Index>().starts_with("boost::multi_index::sequenced<") ||
+    actor_kernel::compiler_name<Index>().starts_with("boost::multi_index::random_access<");
+
+template <template <typename...> typename List, typename First, typename... Others>
+std::bool_constant<(keeps_own_order<Others> || ...)> further_index_keeps_order(const List<First, Others...>*);
+
+/// A `boost::multi_index_container` is sent in the order of its first index, so it would lose the order of another.
+template <typename T>
+concept has_second_order =
+    decltype(further_index_keeps_order(static_cast<const typename T::index_specifier_type_list*>(nullptr)))::value;
+
 }  // namespace containers_detail
 
 /// True if T has detectable state besides its items, which would be lost in transit.
 template <fillable_container T>
 [[nodiscard]] consteval bool holds_more_than_items() {
-  if constexpr (containers_detail::extends_library_container<T>) {
-    return sizeof(T) > sizeof(containers_detail::container_base<T>) + (std::is_polymorphic_v<T> ? sizeof(void*) : 0);
+  if constexpr (containers_detail::has_second_order<T>) {
+    return true;
+  } else if constexpr (containers_detail::extends_library_container<T>) {
+    return sizeof(T) > containers_detail::library_base_bytes<T>() + (std::is_polymorphic_v<T> ? sizeof(void*) : 0);
   } else if constexpr (plain_aggregate<T>) {
     return containers_detail::has_members_beside_container<T>(std::make_index_sequence<member_count<T>>{});
   } else {
