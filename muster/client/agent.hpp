@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "muster/base/any_duration.hpp"
+#include "muster/base/build_flags.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/named_ports.hpp"

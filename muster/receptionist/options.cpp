@@ -51,7 +51,7 @@ options& options::add_configuration(property_map properties) {
   return configuration(std::move(properties));
 }
 
-result<settings> options::resolve(duration gossip_interval) const {
+result<settings> options::resolve(any_duration gossip_interval) const {
   return apply_to({.gossip_interval = gossip_interval});
 }
 

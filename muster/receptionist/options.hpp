@@ -57,7 +57,7 @@ class options {
 
   /// Validates the options, using `gossip_interval` as the default interval. Fails with `invalid_argument` and a
   /// message that names the setting, its value and the allowed values.
-  [[nodiscard]] result<settings> resolve(duration gossip_interval = settings{}.gossip_interval) const;
+  [[nodiscard]] result<settings> resolve(any_duration gossip_interval = settings{}.gossip_interval) const;
   /// Like `resolve`, but takes the default of every option from `defaults`.
   [[nodiscard]] result<settings> apply_to(settings defaults) const;
 

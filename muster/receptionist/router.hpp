@@ -46,14 +46,14 @@ class router {
   /// Internal: like `round_robin`, with a counter that several routers share.
   [[nodiscard]] static choice in_turn(std::shared_ptr<std::atomic<std::size_t>> counter) {
     return indifferent{[next = std::move(counter)](auto refs, const T&) {
-      return next->fetch_add(1, std::memory_order_relaxed) % refs.size();
+      return next->fetch_add(1, std::memory_order_relaxed) % count_of(refs);
     }};
   }
   /// Chooses uniformly at random. The same seed gives the same sequence.
   [[nodiscard]] static choice random(std::uint64_t seed) {
     return indifferent{[state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
       prng generator{state->fetch_add(1, std::memory_order_relaxed)};
-      return static_cast<std::size_t>(generator.below(refs.size()));
+      return static_cast<std::size_t>(generator.below(count_of(refs)));
     }};
   }
   /// Chooses by the string `key_of(message)`, for example a customer id. For equal strings, every node chooses the same
@@ -66,7 +66,7 @@ class router {
       const std::uint64_t hash = gossip::hash_text(std::string_view{key});
       std::size_t best = 0;
       std::uint64_t best_rank = 0;
-      for (std::size_t i = 0; i < refs.size(); ++i) {
+      for (std::size_t i = 0; i < count_of(refs); ++i) {
         const std::uint64_t rank = receptionist::rendezvous_rank(hash, refs[i].address());
         if (rank > best_rank) {
           best_rank = rank;
@@ -240,6 +240,12 @@ class router {
       return true;
     };
     return derived().early().send_to_all(std::make_unique<early_target>(derived()), send);
+  }
+
+  /// A program's own strategy may pass a selection of the routees to a built-in one, and that selection may be empty.
+  [[nodiscard]] static std::size_t count_of(std::span<const actor_ref<T>> refs) {
+    if (!refs.empty()) return refs.size();
+    throw refused{{errc::invalid_argument, "a routing strategy needs at least one actor to choose from"}};
   }
 
   /// Marks a strategy that treats all actors as interchangeable, such as round robin.

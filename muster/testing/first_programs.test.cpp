@@ -52,6 +52,13 @@ TEST_F(a_first_program, gets_an_exception_for_an_index_outside_a_listing) {
   EXPECT_THROW(router.tell(1), refused);
 }
 
+TEST_F(a_first_program, is_not_killed_by_a_strategy_that_has_no_actor_to_choose_from) {
+  using router = group_router<int>;
+  for (const auto& strategy : {router::round_robin(), router::random(1), router::by_hash([](int) { return "key"; })}) {
+    EXPECT_THROW((void)strategy({}, 0), refused);
+  }
+}
+
 TEST_F(a_first_program, reaches_its_system_and_its_receptionist_through_the_context) {
   bool are_its_own = false;
   (void)failures_after([&](auto& self, int) {

@@ -10,6 +10,7 @@
 #include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/timer_key.hpp"
+#include "muster/base/any_duration.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/testing/scheduler.hpp"
 
@@ -22,7 +23,7 @@ class process_executor final : public actor_executor {
   process_executor(scheduler& clock, std::uint64_t seed) noexcept : clock_{clock}, random_{seed} {}
 
   /// Stops the process for `length`, as SIGSTOP and a later SIGCONT would.
-  void pause(duration length) noexcept {
+  void pause(any_duration length) noexcept {
     const instant end = actor_kernel::deadline_after(clock_.now(), length);
     if (end == instant_never) return freeze();
     paused_until_ = end;
@@ -35,7 +36,7 @@ class process_executor final : public actor_executor {
   void set_clock_back(duration length) noexcept { clock_lag_ += length; }
   /// From now on each blocking turn takes `turn_time`, and at most `count` of them run at once. A turn has its effects
   /// at the end of that time.
-  void set_blocking_threads(std::size_t count, duration turn_time) noexcept {
+  void set_blocking_threads(std::size_t count, any_duration turn_time) noexcept {
     blocking_threads_ = count;
     blocking_turn_time_ = turn_time;
   }
