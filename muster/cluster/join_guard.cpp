@@ -33,10 +33,13 @@ void join_guard::handle_dialed(const std::string& address, const result<void>& o
       return;
     }
     const auto earlier = known.rejections.find(address);
-    if (earlier == known.rejections.end()) return;
-    // Forming a cluster cannot be undone, so a single reset or timeout does not outweigh a rejection.
-    const bool is_certain = outcome || outcome.error().code == errc::unavailable;
-    if (is_certain || std::exchange(earlier->second.has_failed_otherwise, true)) known.rejections.erase(earlier);
+    if (earlier != known.rejections.end()) {
+      // Forming a cluster cannot be undone, so a single reset or timeout does not outweigh a rejection.
+      const bool is_certain = outcome || outcome.error().code == errc::unavailable;
+      if (is_certain || std::exchange(earlier->second.has_failed_otherwise, true)) known.rejections.erase(earlier);
+    }
+    // A seed that admits this node answers on a connection of its own, so the node must stop hiding.
+    if (outcome && known.rejections.empty()) known.has_met_rejection = false;
   });
 }
 

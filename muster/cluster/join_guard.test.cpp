@@ -65,5 +65,14 @@ TEST_F(a_join_guard, hides_a_node_that_distrusts_its_own_ca_only_after_a_rejecti
   EXPECT_TRUE(guard_.must_appear_absent());
 }
 
+TEST_F(a_join_guard, does_not_hide_a_node_for_good_after_its_seed_was_repaired) {
+  guard_.set_own_certificate({certificate_status::verdict::untrusted});
+  fail_to_dial(errc::permission_denied);
+  fail_to_dial(errc::unavailable);
+  EXPECT_TRUE(guard_.must_appear_absent());
+  guard_.handle_dialed("seed", {}, now_);
+  EXPECT_FALSE(guard_.must_appear_absent());
+}
+
 }  // namespace
 }  // namespace muster::cluster
