@@ -98,6 +98,14 @@ TEST_F(own_chain, expires_with_its_earliest_certificate) {
   EXPECT_EQ(check(1001 * day_s).found, verdict::lapsed);
 }
 
+TEST_F(own_chain, of_an_https_port_is_not_usable_with_an_expired_intermediate) {
+  issue("own", "upper", 2000);
+  install("upper", "root");
+  const auto context = make_tls_context(properties_, tls_use::https).value();
+  const auto later_s = std::time(nullptr) + 1001 * day_s;
+  EXPECT_EQ(check_certificate(*context, properties_, needs_of(tls_use::https), later_s).found, verdict::lapsed);
+}
+
 TEST_F(own_chain, of_one_day_is_expiring_only_in_its_last_quarter) {
   issue("own", "root", 1);
   install("", "root");

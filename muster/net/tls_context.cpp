@@ -55,8 +55,11 @@ result<void> read_tls_files(SSL_CTX* context, const config::property_map& proper
     return fail(errc::invalid_argument, "{}: '{}' cannot be used ({}); expected {}", name, path_of(name),
                 take_tls_error(), expected);
   };
-  if (use != tls_use::https && !use_authorities(context, path_of("IceSSL.CAs"))) {
-    return refuse("IceSSL.CAs", "a file of CA certificates (PEM), or a directory of such files");
+  if (!use_authorities(context, path_of("IceSSL.CAs"))) {
+    if (use != tls_use::https) {
+      return refuse("IceSSL.CAs", "a file of CA certificates (PEM), or a directory of such files");
+    }
+    ERR_clear_error();
   }
   const auto password = config::value_of(properties, "IceSSL.Password");
   if (const auto bundle = read_pkcs12(path_of("IceSSL.CertFile"))) {

@@ -20,7 +20,7 @@ using tls_context = std::shared_ptr<SSL_CTX>;
 enum class tls_use : std::uint8_t {
   cluster,  ///< both sides of a connection verify each other
   guest,    ///< like `cluster`, for a node that only connects
-  https,    ///< the context has no CAs, only a server's certificate and key
+  https,    ///< a server's certificate and key; the CAs are optional, and only serve to check its own chain
 };
 
 [[nodiscard]] certificate_needs needs_of(tls_use use) noexcept;

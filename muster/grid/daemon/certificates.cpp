@@ -260,8 +260,8 @@ result<machine_identity> read_identity(const std::filesystem::path& certificate)
     return machine_identity{found.name, role, found.may_run_programs};
   }
   return fail(errc::invalid_argument,
-              "the certificate '{}' lacks a name (CN) or a role (OU=server or OU=agent); `muster tls certificate` "
-              "makes one with both",
+              "the first certificate in '{}' lacks a name (CN) or a role (OU=server or OU=agent, in lower case); put "
+              "the machine's own certificate before those of its CAs, or make one with `muster tls certificate`",
               certificate.string());
 }
 
