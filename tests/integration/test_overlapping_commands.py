@@ -1,12 +1,13 @@
 """The commands of `muster replicas` overlap each other, and failures of the master, the arbiter or a disk."""
 
+import http.client
 import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
-from support.api import Api
+from support.api import Api, login
 from support.bad_disk import set_disk_fails, with_bad_disk
-from support.grid import wait_until
-from support.takeover import KEY, PATIENT, PATIENT_WITH_PEERS, RENEWING, PartitionedTakeoverTest, TakeoverTest
+from support.grid import PATIENCE_S, wait_until
+from support.takeover import HASTY, KEY, PATIENT, PATIENT_WITH_PEERS, RENEWING, PartitionedTakeoverTest, TakeoverTest
 
 
 class RejoinTest(PartitionedTakeoverTest):
@@ -52,6 +53,20 @@ class RejoinTest(PartitionedTakeoverTest):
         self.assertEqual(rejoin.wait_end(), 0, rejoin.errors)
         self.settle()
         self.assertIn("paused", self.etcd.get(KEY))
+
+
+class PauseTest(PartitionedTakeoverTest):
+    def test_a_pause_that_waited_at_a_suspended_master_does_not_take_effect_after_the_failover(self):
+        master, slave = self.found(HASTY | {"Muster.Registry.DiscoveryTimeout": 5000}, "ab")
+        master.suspend()
+        connection = http.client.HTTPConnection("127.0.0.1", master.http_port, timeout=PATIENCE_S)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/api/v1/takeover/pause", headers={"Authorization": login()})
+        self.peers.cut(master.host)
+        self.settle(slave)
+        master.resume()
+        self.assertIn(b"may be outdated", connection.getresponse().read())
+        self.assertNotIn("paused", self.etcd.get(KEY))
 
 
 class PromotionTest(TakeoverTest):

@@ -70,8 +70,19 @@ class replica::state {
   /// meanwhile.
   bool begin_input(instant now) {
     const bool was_paused = now - std::exchange(last_input_time, now) > shared.options.master_silence_timeout;
-    if (was_paused && is_replaceable_master()) own_leader()->verify_still_master(now);
+    if (was_paused && is_replaceable_master()) {
+      own_leader()->verify_still_master(now);
+      backlog_ends_at = now + shared.options.discovery_timeout;
+    }
     return !machine.is_halted();
+  }
+
+  /// A pause or resume can wait in the socket of a suspended master while its operator gives up, and sends the opposite
+  /// command to the next master. Any replica may write that flag, so the old command would then undo the new one.
+  [[nodiscard]] result<void> check_not_from_backlog(instant now) const {
+    if (now >= backlog_ends_at || !shared.options.has_arbiter) return {};
+    return fail(errc::unavailable, "replica '{}' was suspended, so this command may be outdated; run it again",
+                shared.options.name);
   }
 
   void run_command(ticket id, instant now, const std::function<result<void>()>& begin) {
@@ -184,7 +195,8 @@ class replica::state {
   divergence_reports divergences{shared};
   redirect_target redirect{shared};
   instant last_input_time{};
-  bool awaits_bootstrap{false};  ///< see `replica::awaits_founding`
+  instant backlog_ends_at{instant::min()};  ///< until then, a request may have arrived while this master was suspended
+  bool awaits_bootstrap{false};             ///< see `replica::awaits_founding`
 
  private:
   /// Begins a resync unless the replica is busy. The message that triggers it is repeated within seconds.
@@ -262,7 +274,7 @@ replica::~replica() = default;
 // --- Changes and commands ---
 
 void replica::handle_proposal(ticket id, bytes change, instant now) {
-  if (auto* master = state_->admit_change(id, now)) master->handle_proposal(id, std::move(change));
+  if (auto* master = state_->admit_change(id, now)) master->handle_proposal(id, std::move(change), now);
 }
 void replica::handle_barrier(ticket id, instant now) {
   if (auto* master = state_->admit_change(id, now)) master->handle_barrier(id, now);
@@ -271,7 +283,9 @@ void replica::handle_promotion(ticket id, const std::string& successor, bool for
   state_->run_command(id, now, [&] { return state_->commands.promote(id, successor, force); });
 }
 void replica::handle_takeover_pause(ticket id, bool pauses, instant now) {
-  state_->run_command(id, now, [&] { return state_->commands.pause(id, pauses, now); });
+  state_->run_command(id, now, [&] {
+    return state_->check_not_from_backlog(now).and_then([&] { return state_->commands.pause(id, pauses, now); });
+  });
 }
 void replica::handle_bootstrap(ticket id, bool force, instant now) {
   state_->run_command(id, now, [&] { return state_->commands.bootstrap(id, force, now); });
@@ -344,7 +358,7 @@ void replica::handle_endpoints(bytes endpoints, instant now) {
 
 void replica::handle_listening(instant now) {
   if (!state_->is_replaceable_master() || state_->shared.options.has_arbiter) return;
-  state_->own_leader()->verify_still_master(now);
+  state_->own_leader()->verify_at_first_call(now);
 }
 
 void replica::handle_later_term(std::optional<std::string> evidence, instant now) {

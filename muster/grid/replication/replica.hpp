@@ -44,17 +44,8 @@ struct stored_state {
 ///
 /// The proposals between two calls of `poll_ready` share a commit (group commit). An idle master commits at once.
 ///
-/// These rules always hold:
-/// - The master persists each change, then publishes it (shows it to local readers), then sends it to the slaves, then
-///   answers the caller. A slave acknowledges only durable changes.
-/// - When a caller is told that its change succeeded, the change is durable here and published on every *active*
-///   (caught-up) slave. The master waits for a slave only up to a time limit.
-/// - `history().terms` names the term of each change. A term is the period of one master, and a serial is the number of
-///   a change. Within a term, no serial is used twice.
-/// - This replica replaces its history only in four cases. First, the new history continues the old one. Second, the
-///   new history lacks only changes that no other replica is known to have stored (see `history::replicated`), and this
-///   replica has saved them to a file. Third, the operator asked for a copy. Fourth, it has no user's
-///   change, and a replica of its former grid has called it (see resync.hpp).
+/// A *term* is the period of one master, and a *serial* is the number of a change. A slave is *active* once it has
+/// caught up. docs/internals/protocols/replication.md has the safety rules.
 class replica {
  public:
   /// `machine` must hold the rows of the store that `stored` was loaded from. `machine` and `random` must outlive the
@@ -112,8 +103,8 @@ class replica {
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
   /// Called when the client endpoints have opened. Other replicas may know only these endpoints, so two masters that
-  /// start together can miss each other until now. Each therefore searches once more before it accepts changes, and at
-  /// least one of them finds the other.
+  /// start together can miss each other until now. Each therefore searches now, and again before it accepts its first
+  /// change.
   void handle_listening(instant now);
   /// Reports that a node has seen a later term than this master's. Passing no `evidence` clears the report. A node's
   /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated`

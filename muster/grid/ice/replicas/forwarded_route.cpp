@@ -54,7 +54,9 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
     }
     const auto receiver = is_for_master ? "the master" : fmt::format("replica '{}'", named);
     const auto on_failure = [done, receiver](const std::exception_ptr& failure) {
-      done(api::to_response({errc::outcome_unknown, receiver + " has not answered: " + to_error(failure).message}));
+      done(api::to_response(
+          {errc::outcome_unknown, fmt::format("{} has not answered, so the request may or may not take effect ({})",
+                                              receiver, to_error(failure).message)}));
     };
     const int peer_timeout_ms = asked.method == "GET" ? peer_read_timeout_ms : peer_promotion_timeout_ms;
     try {

@@ -108,6 +108,17 @@ TEST_F(an_old_master, that_has_missed_its_successor_at_a_common_start_takes_no_c
   EXPECT_EQ(answer("a", call)->error().code, errc::not_master);
 }
 
+TEST_F(an_old_master, takes_no_first_change_if_its_successor_has_started_just_after_its_search) {
+  cut_off();
+  promote_b();
+  old().handle_listening(now());
+  run(5s);
+  heal_all();
+  const auto call = propose("a", "lost=1");
+  run(1s);
+  EXPECT_EQ(answer("a", call)->error().code, errc::not_master);
+}
+
 TEST_F(an_old_master, with_its_successors_name_sends_clients_on_while_that_runs_and_is_its_problem) {
   cut_off();
   restart_b_as_master();

@@ -17,7 +17,7 @@ void leader::start(instant now) {
   advance(now);
 }
 
-void leader::handle_proposal(ticket id, bytes change) {
+void leader::handle_proposal(ticket id, bytes change, instant now) {
   if (shared_.phase() == phase::read_only) {
     shared_.complete(id, fail(errc::not_master,
                               "this operation is not allowed on a slave or read-only master registry: '{}' was started "
@@ -33,6 +33,7 @@ void leader::handle_proposal(ticket id, bytes change) {
                               shared_.options.active_slaves_min, active_slaves));
     return;
   }
+  if (verification_ == verification::due_at_first_call) verify_still_master(now);
   proposals_.add(id, std::move(change));
 }
 
@@ -42,6 +43,7 @@ void leader::handle_barrier(ticket id, instant now) {
                               shared_.options.proposals_max));
     return;
   }
+  if (verification_ == verification::due_at_first_call) verify_still_master(now);
   proposals_.add_barrier(id);
   advance(now);
 }
@@ -49,7 +51,17 @@ void leader::handle_barrier(ticket id, instant now) {
 void leader::verify_still_master(instant now) {
   if (shared_.phase() != phase::serving) return;
   search_.begin(now);
-  is_verifying_ = true;
+  verification_ = verification::running;
+}
+
+// A search at the start is not enough if an old master and its successor start together. The old master opens its
+// port and searches, but the successor's port is still closed. The successor then opens its port and searches too. A
+// change could reach the old master before the successor's question does, and would be set aside. A search that begins
+// after the change has arrived finds every successor that was listening by then.
+void leader::verify_at_first_call(instant now) {
+  if (shared_.phase() != phase::serving) return;
+  search_.begin(now);
+  if (!is_verifying()) verification_ = verification::due_at_first_call;
 }
 
 void leader::begin_term_check(instant now) {
@@ -74,7 +86,7 @@ instant leader::batch_due() const {
 }
 
 void leader::begin_batch(instant now) {
-  if (shared_.phase() != phase::serving || is_verifying_ || now < batch_due()) return;
+  if (shared_.phase() != phase::serving || is_verifying() || now < batch_due()) return;
   while (proposals_.has_queued() && shared_.is_store_idle()) {
     auto batch = proposals_.stage_batch(batch_changes_max_, shared_.options.message_bytes_max);
     if (batch.entries.empty()) {
@@ -133,7 +145,7 @@ void leader::advance(instant now) {
     search_.hurry(now);  // a slave has left, and may follow another master now
   }
   leadership_.advance(now);
-  if (is_verifying_) return;
+  if (is_verifying()) return;
   const serial held_by_all_slaves = slaves_.matched_by_all();
   if (shared_.phase() == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
@@ -179,15 +191,15 @@ void leader::stop(refusal reason, const error& uncommitted) {
 }
 
 void leader::handle_tick(instant now) {
-  if (is_verifying_ && search_.round().is_over(now)) {
-    is_verifying_ = false;
+  if (is_verifying() && search_.round().is_over(now)) {
+    verification_ = verification::not_needed;
     advance(now);
   }
-  if (now >= search_.due() && !is_verifying_) search_.begin(now);
+  if (now >= search_.due() && !is_verifying()) search_.begin(now);
 }
 
 instant leader::next_deadline() const {
-  if (is_verifying_) return search_.round().deadline();
+  if (is_verifying()) return search_.round().deadline();
   const bool is_batch_waiting = proposals_.has_queued() && shared_.is_store_idle();
   return is_batch_waiting ? std::min(search_.due(), batch_due()) : search_.due();
 }

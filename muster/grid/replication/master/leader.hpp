@@ -23,7 +23,7 @@ class leader {
 
   /// Begins to accept changes. This master's term (its numbered period as master) must already be stored on disk.
   void start(instant now);
-  void handle_proposal(ticket id, bytes change);
+  void handle_proposal(ticket id, bytes change, instant now);
   /// A barrier changes nothing. It is answered once all earlier changes are acknowledged, and after a leadership check.
   void handle_barrier(ticket id, instant now);
   /// Called when the store has committed the current batch, or has failed to.
@@ -31,6 +31,8 @@ class leader {
   /// Asks the other replicas whether one has become the master, because this process was paused or could not be found.
   /// Until they have answered, or a time limit has passed, the leader neither commits changes nor answers callers.
   void verify_still_master(instant now);
+  /// Searches for the other replicas now, and calls `verify_still_master` for the first change or barrier.
+  void verify_at_first_call(instant now);
   /// Begins a leadership check and a search for a higher term. Unlike `verify_still_master`, it holds up no caller.
   void begin_term_check(instant now);
   /// Whether the check and the search of `begin_term_check` have both ended. If the search finds a higher term, the
@@ -53,6 +55,13 @@ class leader {
   [[nodiscard]] bool has_queued_proposals() const noexcept { return proposals_.has_queued(); }
 
  private:
+  enum class verification : std::uint8_t {
+    not_needed,
+    due_at_first_call,
+    running,  ///< `verify_still_master` was called, and `search_` is not over yet
+  };
+
+  [[nodiscard]] bool is_verifying() const noexcept { return verification_ == verification::running; }
   /// When to commit the queued proposals; `instant::min()` means immediately. A later input may change this time.
   [[nodiscard]] instant batch_due() const;
   /// Answers all callers whose changes are acknowledged.
@@ -69,7 +78,7 @@ class leader {
   leadership_check::number term_check_{0};
   proposals proposals_{shared_, leadership_};
   std::size_t last_active_slave_count_{0};
-  bool is_verifying_{false};  ///< `verify_still_master` was called, and `search_` is not over yet
+  verification verification_{verification::not_needed};
   bool storage_failure_reported_{false};
   instant batch_ship_time_{};   ///< when the newest batch was sent to the slaves
   instant batch_start_time_{};  ///< when the newest batch began

@@ -317,6 +317,20 @@ TEST_F(a_rejoin_command, is_refused_while_another_runs_which_still_succeeds) {
   EXPECT_EQ(grid.at("M").answers.at(first), serial{1});
 }
 
+TEST_F(a_rejoin_command, that_was_rejected_is_not_run_by_a_late_repetition_of_its_order) {
+  std::optional<rejoin> order;
+  grid.on_send = [&](const auto&, const auto&, const message& sent) {
+    const auto* one = std::get_if<rejoin>(&sent);
+    if (one != nullptr && one->reached == rejoin::step::order) order = *one;
+  };
+  command("A", "A");
+  expect_failure("M", command("M", "A"), errc::conflict, "busy with a rejoin");
+  end_saving("folder");
+  grid.inject("A", peer_id{99}, order.value());
+  EXPECT_EQ(std::get<rejoin>(grid.sent_to_unknown_peers.at(0).content).reached, rejoin::step::failed);
+  EXPECT_TRUE(grid.is("A", phase::active));
+}
+
 TEST_F(a_rejoin_command, is_named_when_it_blocks_a_promotion_or_a_switchover) {
   command("M", "A");
   expect_failure("A", grid.promote("A", "A"), errc::conflict, "busy with a rejoin");

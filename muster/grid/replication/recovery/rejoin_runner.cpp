@@ -34,7 +34,13 @@ void rejoin_runner::handle_order(peer_id from, const rejoin& order, const std::o
                                  instant now) {
   if (order.id == last_order_) return answer_order(from, order.id, last_order_outcome_);
   if (!is_serving_master(order.from)) return;
-  if (const auto free = shared_.operation.check_free(); !free) return answer_order(from, order.id, free);
+  // A repetition of a rejected order may still be in flight. It must not run after the operator has seen it fail.
+  if (order.id == rejected_order_) return answer_order(from, order.id, rejection_);
+  if (const auto free = shared_.operation.check_free(); !free) {
+    rejected_order_ = order.id;
+    rejection_ = free;
+    return answer_order(from, order.id, free);
+  }
   last_order_ = order.id;
   last_order_outcome_.reset();
   const auto done = [this, from](const result<void>& outcome) {

@@ -45,6 +45,8 @@ class rejoin_runner {
   const record_watch& arbiter_;
   uuid last_order_;
   std::optional<result<void>> last_order_outcome_;
+  uuid rejected_order_;  ///< the latest order that arrived while another operation was running
+  result<void> rejection_;
 };
 
 }  // namespace muster::replication
