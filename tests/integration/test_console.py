@@ -369,7 +369,7 @@ class ConsoleTest(ServiceTest):
         self.page.log_in("ann", "any")
         wait_until(lambda: "slave second" in etcd.get(KEY), "the slave is in sync")
         self.assertIn("until you resume", self.page.confirm("Pause"))
-        self.page.wait_text("takeover is paused", "tbody")
+        self.page.wait_text("failover is paused", "tbody")
         self.page.confirm("Resume")
         self.page.wait_text("Yes, by itself", "tbody")
         first.kill()

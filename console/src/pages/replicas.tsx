@@ -35,7 +35,7 @@ function takeoverOf(replica: Replica, hasMaster: boolean): string {
   if (replica.state !== "active")
     return replica.state === "behind" ? "No: it is catching up" : "No: it is not connected";
   if (replica.takeover === "in_sync") return "Yes, by itself";
-  if (replica.takeover === "paused") return "Yes, but takeover is paused";
+  if (replica.takeover === "paused") return "Yes, but failover is paused";
   if (replica.takeover === "not_in_sync") return "No: the arbiter does not list it";
   if (replica.takeover === "unknown") return "Unknown: no record from the arbiter";
   return hasMaster ? "Only if you promote it" : "Only if you promote it; another slave may have more changes";
