@@ -109,9 +109,23 @@ class LastInstanceTest(RunTest):
         for replica in (self.agent, self.slave):
             wait_until(lambda: "`muster app undo web`" in replica.muster("status", "--json"), "the status says why")
         wait_equal(lambda: self.arguments(1), ["red"])
+        retry = self.enterContext(subprocess.Popen(self.command(*words), stdout=subprocess.DEVNULL,
+                                                   stderr=subprocess.PIPE, text=True))
+        self.addCleanup(retry.kill)
+        self.assertIn("following that rollout", retry.stderr.readline())
+        self.assertIn("the rollout is waiting", retry.stderr.readline())
         self.muster("nodes", "resume", "b")
-        self.assertEqual(update.wait(), 0)
+        self.assertEqual((update.wait(), retry.wait()), (0, 0))
         self.assertEqual(self.arguments(2), ["blue"] * 2)
+
+    def test_a_drain_does_not_rely_on_a_copy_whose_new_version_is_still_being_observed(self):
+        words = ("run", "web", "--stable", "60s", *UPDATE[2:])
+        update = self.enterContext(subprocess.Popen(self.command(*words), stdout=subprocess.DEVNULL,
+                                                    stderr=subprocess.DEVNULL))
+        self.addCleanup(update.kill)
+        self.wait_ports(1)
+        wait_equal(lambda: sorted(self.arguments(2)), ["blue", "red"])
+        self.assertIn("'web-1' is being restarted", self.drain("c", status=1))
 
     def test_a_slave_without_a_master_protects_the_last_copy(self):
         self.wait_ports(2, self.slave)

@@ -71,6 +71,47 @@ class RebuiltServersTest(EqualServersTest):
         self.command("backup", "restore", self.folder / "backup", "--allow-down")
         self.a.wait_health({"n/web-1": "passing"}, "web")
 
+    def test_a_restore_of_an_older_version_does_not_restart_all_kept_copies_at_once(self) -> None:
+        def deploy(version: int, *options: str) -> None:
+            self.command("run", "web", "--copies", 2, "--on", "n", "--check", "none", "--dir", "/", "--env",
+                         f"V={version}", "--delay", "0s", *options, "--", "tail", "-f", f"--pid={os.getpid()}",
+                         "/dev/null")
+
+        def pids() -> list[int]:
+            return [server["pid"] for server in self.a.api().get("/servers")]
+
+        def rebuild(suffix: str) -> None:
+            self.wipe(*self.servers)
+            self.bootstrap(self.a)
+            self.a.wait_health({f"n/web-{number}{suffix}": "passing" for number in (1, 2)}, "web")
+        self.bootstrap(self.a)
+        self.agent.start()
+        deploy(1)
+        self.command("backup", "save", self.folder / "backup")
+        for version, options, suffix in ((2, (), ""), (3, ("--start-first",), "b")):
+            deploy(version, *options)
+            before = pids()
+            rebuild(suffix)
+            self.assertIn("first deploy the version that is running",
+                          self.command("backup", "restore", self.folder / "backup", status=1))
+            deploy(version, *options)
+            self.assertEqual(pids(), before)
+        self.command("backup", "restore", self.folder / "backup", "--force")
+        self.a.wait_health({"n/web-1": "passing", "n/web-2": "passing"}, "web")
+
+    def test_allow_down_does_not_move_the_last_instance_of_a_kept_program_to_a_dead_machine(self) -> None:
+        self.bootstrap(self.a)
+        self.agent.start()
+        pid = self.deploy("web")
+        exported = self.command("run", "web", "--keep", "--print")
+        (self.folder / "moved.xml").write_text(exported.replace('<node name="n"', '<node name="dead"'))
+        self.wipe(*self.servers)
+        self.bootstrap(self.a)
+        self.a.wait_health({"n/web-1": "passing"}, "web")
+        self.assertIn("its own nodes are down",
+                      self.command("app", "sync", self.folder / "moved.xml", "--rolling", "--allow-down", status=1))
+        self.assertTrue(is_alive(pid))
+
     def test_an_automatic_bootstrap_with_an_empty_arbiter_stops_no_program(self) -> None:
         options = [list(server.options) for server in self.servers]
 

@@ -145,6 +145,24 @@ class RollingTest(OperatorTest):
         self.assertIn("node1", self.update(self.file("3"), "--wait", status=1))
         self.assertIn("cannot roll", self.update(self.file("4"), *ROLLING, status=1))
 
+    def test_a_restore_that_cannot_roll_does_not_stop_all_running_servers_without_consent(self):
+        def deploy(version, holder):
+            path = Path(self.file(version, names="ab"))
+            adapter = '<adapter name="Hello" id="moving"'
+            start = path.read_text().index(f'<server id="{holder}"')
+            text = path.read_text()
+            path.write_text(text[:start] + text[start:].replace('<adapter name="Hello"', adapter, 1))
+            self.update(str(path), "--wait")
+        deploy("1", holder="a")
+        saved = str(self.grid.scratch / "saved")
+        self.muster("backup", "save", saved)
+        deploy("2", holder="b")
+        pids = self.pids()
+        self.assertRegex(self.muster("backup", "restore", saved, "--force", status=1), "moves from.* --allow-down")
+        self.assertEqual(self.pids(), pids)
+        self.muster("backup", "restore", saved, "--force", "--allow-down")
+        self.assertEqual(self.ask("moving", property_name="Version"), "1")
+
     def test_wait_does_not_pass_manual_servers_that_the_last_update_has_left_down(self):
         self.update(self.file("1", activation="manual"))
         self.muster("servers", "start", "*")

@@ -13,6 +13,8 @@
 #include "apps/commands/backup/restorer.hpp"
 #include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/registry/database_content.hpp"
@@ -66,6 +68,29 @@ std::vector<std::string> deployments_of(const restore_step& step, const catalog:
   return out;
 }
 
+/// Fails if the step restarts running servers all at once, because no rolling update is possible. The master protects
+/// the last instance of a service only in a rollout.
+result<void> check_rolls_running_servers(const restore_step& step, const catalog::state& current,
+                                         const operate::api_client& master) {
+  const auto* sync = step.changes.empty() ? nullptr : std::get_if<catalog::sync_application>(&step.changes.front());
+  if (sync == nullptr) return {};
+  const auto& before = *current.find_application(step.subject)->owned;
+  const auto after = descriptor::expand_application(*sync->descriptor);
+  const auto can_roll = catalog::check_can_roll(before, after);
+  if (can_roll) return {};
+  const auto servers = master.call("GET", {"servers"}, {{"app", step.subject}});
+  if (!servers) return fail(servers.error());
+  const auto difference = descriptor::difference_of(before, after);
+  for (const auto& server : servers->as_array()) {
+    const auto id = operate::field(server, "id");
+    const bool stops = std::ranges::count(difference.restarted, id) + std::ranges::count(difference.removed, id) != 0;
+    if (!stops || operate::field(server, "state") != "active") continue;
+    return fail(errc::conflict, "application '{}': {}; to stop its changed servers all at once, add --allow-down",
+                step.subject, can_roll.error().message);
+  }
+  return {};
+}
+
 /// Fails if the steps need `--force` or `--allow-down` and the option is missing. Moving a server to a dead node needs
 /// `--allow-down`, because the server would stop on its present node and start nowhere.
 result<void> check_consent(std::span<const restore_step> steps, const catalog::state& current,
@@ -77,6 +102,7 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
   if (option_of(line, "allow-down")) return {};
   std::set<std::string> absent;
   for (const auto& step : steps) {
+    if (auto rolls = check_rolls_running_servers(step, current, master); !rolls) return rolls;
     for (const auto& server : servers_deployed_by(step, current)) absent.insert(server.node);
   }
   const auto nodes = master.call("GET", {"nodes"});

@@ -90,6 +90,7 @@ result<void> rollout_follower::await_or_join(const std::function<result<void>()>
 
 result<void> rollout_follower::follow(const error& refusal) {
   std::optional<api_client> master;
+  std::string wait_reason;
   for (auto deadline = os::now() + successor_patience; os::now() < deadline;) {
     if (!master) master.emplace(properties_, ice::admin_client::purpose::for_writing);
     const auto found = master->call("GET", {"rollouts"}, {{"rollout", id()}, {"at", "master"}});
@@ -115,6 +116,12 @@ result<void> rollout_follower::follow(const error& refusal) {
     }
     if (found && field(record_, "running") == "true") {
       deadline = os::now() + successor_patience;
+      // A pipeline has no terminal, and so does not see the progress line.
+      if (const auto reason = field(record_, "waiting");
+          std::exchange(wait_reason, reason) != reason && !reason.empty()) {
+        show_progress({});
+        print_warning(subject_.program, "the rollout is waiting: " + printable(reason));
+      }
       show_progress(printable(rollout_text(record_)) + " ...");
     } else {
       master.reset();

@@ -1,6 +1,7 @@
 #include "apps/commands/run/survey.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include "apps/commands/operate/rollout_follower.hpp"
 #include "muster/base/ascii.hpp"
@@ -58,6 +59,19 @@ result<void> read_deployed(const operate::api_client& grid, const std::string& n
   return {};
 }
 
+void read_kept_copies(const boost::json::value& node, program_application& kept) {
+  const auto* servers = node.as_object().if_contains("kept_servers");
+  if (servers == nullptr) return;
+  for (const auto& server : servers->as_array()) {
+    const auto id = field(server, "server");
+    if (field(server, "application") != kept.name || !id.starts_with(kept.name + '-')) continue;
+    int number = 0;
+    if (std::from_chars(id.data() + kept.name.size() + 1, id.data() + id.size(), number).ec != std::errc{}) continue;
+    if (number > 0) kept.copies.emplace(number, field(node, "name"));
+    kept.has_second_ids = id.ends_with('b');
+  }
+}
+
 /// Empty unless the node is known to be too old for the program.
 std::string age_obstacle(const known_node& node, const program_template& program) {
   const auto predates = [&](catalog::release release) {
@@ -95,10 +109,11 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
   const auto nodes = grid.call("GET", {"nodes"});
   const auto exists = nodes ? is_deployed(grid, name) : fail(nodes.error());
   if (!exists) return fail(exists.error());
-  grid_survey found{.tag = "none"};
+  grid_survey found{.kept = {name}, .tag = "none"};
   for (const auto& node : nodes->as_array()) {
     found.nodes.push_back({field(node, "name"), obstacle_of(node), node.at("servers").to_number<std::uint64_t>(),
                            field(node, "version"), /*is_away=*/field(node, "state") != "up"});
+    if (!*exists) read_kept_copies(node, found.kept);
   }
   if (const auto read = *exists ? read_deployed(grid, name, found) : result<void>{}; !read) return fail(read.error());
   // The request may pass through any of the replicas that serve. Only the master knows the version of a missing one.
@@ -123,6 +138,11 @@ result<program_application> plan_application(config::deploy_program command, con
   auto last_copies = before.copies;
   if (last_copies.empty()) {
     for (const auto& node : before.former_nodes) last_copies.emplace(static_cast<int>(last_copies.size()) + 1, node);
+  }
+  if (!found.kept.copies.empty()) {
+    // A kept copy stays up only if it gets the same id on the same node.
+    last_copies = found.kept.copies;
+    out.has_second_ids = found.kept.has_second_ids;
   }
   const bool is_update = out.program != before.program;
   if (is_update || command.has_copies || before.copies.empty()) out.former_nodes.clear();

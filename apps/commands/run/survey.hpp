@@ -16,6 +16,8 @@ namespace muster::apps {
 struct grid_survey {
   std::vector<known_node> nodes{};
   std::optional<program_application> deployed{};
+  /// If the master lacks the application: the copies that nodes have kept. Their program is unknown.
+  program_application kept{};
   std::set<int> serving{};  ///< the numbers of the deployed copies that pass, or sleep
   /// For the parameter `if-tag`. Empty if a replica is too old for that.
   std::string tag{};

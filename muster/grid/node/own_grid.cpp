@@ -216,7 +216,11 @@ node_protocol::missing_changes own_grid::missing_changes(const replication::comp
   const auto add_names = [&, &records = current_->details.servers](const std::string& id) {
     if (records.contains(id)) out.kept_names.emplace(id, records.at(id).names);
   };
-  for (const auto& [id, application] : out.kept_servers) add_names(id);
+  for (const auto& [id, record] : current_->details.servers) {
+    if (!out.kept_servers.contains(id)) continue;
+    add_names(id);
+    out.kept_fingerprints.emplace(id, record.fingerprint);
+  }
   if (!lacks) return out;
   // A stale replica of another term needs the servers' names, because it may remain the only replica that clients can
   // reach. A lagging slave does not need them, because it will catch up.

@@ -425,6 +425,7 @@ void replica_sessions::review(replica& peer) {
   complain_about_master(peer);
   auto missing = grid_.missing_changes(found, peer.is_outdated);
   if (peer.version < node_protocol::version_with_kept_names) missing.kept_names.clear();
+  if (peer.version < node_protocol::version_with_kept_fingerprints) missing.kept_fingerprints.clear();
   if (peer.version < node_protocol::version_with_missing_changes || missing == peer.last_told) return;
   peer.last_told = missing;
   shared_.effects.messages.push_back({*peer.link, std::move(missing)});

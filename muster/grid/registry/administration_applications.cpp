@@ -2,12 +2,11 @@
 #include <utility>
 #include <variant>
 
-#include "muster/base/ascii.hpp"
 #include "muster/grid/catalog/descriptor/expand_server.hpp"
 #include "muster/grid/catalog/descriptor/update.hpp"
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/allocations.hpp"
-#include "muster/grid/registry/protected_services.hpp"
+#include "muster/grid/registry/kept_servers.hpp"
 #include "muster/grid/registry/restart_check.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 
@@ -31,41 +30,6 @@ std::shared_ptr<const T> share(T value) {
 result<const catalog::application*> find_application(const published_state& state, const std::string& name) {
   if (const auto* application = state.view.state.find_application(name)) return application;
   return fail(errc::not_found, "no application is named `{}'", name);
-}
-
-/// Whether nodes keep servers of an application that the database lacks.
-bool is_only_kept(const published_state& state, const std::string& name) {
-  if (state.view.state.find_application(name) != nullptr) return false;
-  for (const auto& node : state.nodes.missing_changes) {
-    for (const auto& [server, application] : node.value->kept_servers) {
-      if (application == name) return true;
-    }
-  }
-  return false;
-}
-
-/// Fails if adding the application would cause an outage. Nodes may keep running servers that the database lacks, and
-/// they stop those servers as soon as the application is added without them.
-result<void> check_spares_kept_servers(const published_state& state, const IceGrid::ApplicationDescriptor& added) {
-  if (!is_only_kept(state, added.name)) return {};
-  const auto contents = descriptor::expand_application(added);
-  rollout::disruption dropped{rollout::disruption::kind::removal};
-  for (const auto& node : state.nodes.missing_changes) {
-    for (const auto& [id, application] : node.value->kept_servers) {
-      const auto successor = std::ranges::find(contents.servers, id, &descriptor::server_entry::id);
-      const bool stays = successor != contents.servers.end() && successor->node == node.id();
-      if (application == added.name && !stays) dropped.servers.insert(id);
-    }
-  }
-  const auto wanted_services = protected_names_in(contents);
-  for (const auto& found : find_outages(protected_services_of(state, dropped.servers), dropped, /*pending=*/{})) {
-    if (!wanted_services.contains(in_lower_case(found.service))) continue;
-    return fail(errc::conflict,
-                "this deployment replaces the servers that nodes have kept, and {}; deploy the same servers on the "
-                "same nodes, or accept the outage with --allow-down",
-                to_string(found));
-  }
-  return {};
 }
 
 result<void> check_no_running_rollout(const published_state& state, const std::string& name) {
@@ -217,10 +181,9 @@ void administration::change_application(const requester& caller, const std::stri
       if (const auto checked = check_no_running_rollout(state, name); !checked) return fail(checked.error());
     }
     const auto* added = std::get_if<catalog::add_application>(&change);
-    if (added != nullptr && policy.rolling_delay && !policy.allows_down_nodes) {
-      if (const auto checked = check_spares_kept_servers(state, *added->descriptor); !checked) {
-        return fail(checked.error());
-      }
+    if (added != nullptr && policy.rolling_delay) {
+      const auto checked = check_spares_kept_servers(state, *added->descriptor, policy.allows_down_nodes);
+      if (!checked) return fail(checked.error());
     }
     if (policy.restarts != restarts::refused) return change;
     return check_no_restart(state, name, change).map([&] { return change; });

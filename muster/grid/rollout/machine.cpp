@@ -241,7 +241,9 @@ disruption machine::pending_disruption() const {
     return final_disruption(record_, changes_, grid_);
   }
   disruption out{disruption::kind::restart};
-  if (is_replacing_in(step_.application)) out.servers.insert(step_.server);
+  // An updated server already serves while it is being observed, but it may still fail and be rolled back.
+  const bool is_unproven = phase_ == phase::observing && !record_.is_restart();
+  if (is_server_out_of_service() || is_unproven) out.servers.insert(step_.server);
   if (!rolls_back_failure(record_)) return out;
   // A rollback after a failure stops all of its remaining servers, even the last instance of a service.
   for (std::size_t index = 0; index < record_.switched; ++index) out.servers.insert(record_.steps[index].server);

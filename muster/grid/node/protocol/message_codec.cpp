@@ -49,7 +49,9 @@ class message_writer : public record_writer<message_writer> {
     put(message.history);
     put(message.changed_servers);
     put(message.kept_servers);
-    if (!message.kept_names.empty()) put(message.kept_names);
+    if (message.kept_names.empty()) return;
+    put(message.kept_names);
+    if (!message.kept_fingerprints.empty()) put(message.kept_fingerprints);
   }
   void put(const report& message) {
     put(message.servers);
@@ -129,6 +131,7 @@ class message_reader : public record_reader<message_reader> {
     get(message.changed_servers);
     get(message.kept_servers);
     if (!in_.at_end()) get(message.kept_names);
+    if (!in_.at_end()) get(message.kept_fingerprints);
   }
   void get(report& message) {
     get(message.servers);

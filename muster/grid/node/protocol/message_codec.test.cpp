@@ -190,6 +190,13 @@ TEST(wire, version_9_ends_a_report_with_a_refused_reload) {
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).node, sent.node);
 }
 
+TEST(wire, version_9_ends_missing_changes_with_the_fingerprints_of_kept_servers) {
+  const missing_changes sent{.kept_servers = {{"t", "a"}}, .kept_names = {{"t", {}}}, .kept_fingerprints = {{"t", 7}}};
+  const auto expected = tests::golden("nodes-9-fingerprints")["missing_changes"];
+  EXPECT_EQ(tests::as_hex(encode(sent)), tests::as_hex(expected));
+  EXPECT_EQ(std::get<missing_changes>(decode_to_replica(expected).value()), sent);
+}
+
 TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
   const std::map<std::string, inspection> samples{
       {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},

@@ -52,6 +52,7 @@ inline constexpr std::uint32_t version_with_usage = 8;
 inline constexpr std::uint32_t version_with_start_checks = 8;
 inline constexpr std::uint32_t version_with_named_ports = 8;
 inline constexpr std::uint32_t version_with_reload_refusal = 9;
+inline constexpr std::uint32_t version_with_kept_fingerprints = 9;
 
 /// The time within which a node finds a replica that has begun to serve. A starting replica waits this long for its
 /// nodes before it treats them as down, or is promoted.
@@ -243,6 +244,9 @@ struct missing_changes {
   /// The names of each kept server, by server id. A stale replica of another term also gets those of all changed
   /// servers. Only with `version_with_kept_names`; not encoded if empty.
   std::map<std::string, server_names> kept_names{};
+  /// The `fingerprint_of` the plan of each kept server that is in `kept_names`. It shows the master whether a
+  /// deployment would restart that server. Only with `version_with_kept_fingerprints`; not encoded if empty.
+  std::map<std::string, std::uint64_t> kept_fingerprints{};
 
   friend bool operator==(const missing_changes&, const missing_changes&) = default;
 };

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/registry/published_state.hpp"
+
+/// Protects the servers that nodes keep running although the database lacks their application, as after all replicas
+/// were rebuilt. The nodes stop or restart those servers all at once when the application is added again.
+namespace muster::registry {
+
+/// Whether nodes keep servers of this application, and the database lacks it.
+[[nodiscard]] bool is_only_kept(const published_state& state, const std::string& application);
+
+/// Fails with `conflict` if adding the application would leave one of its services without an instance. With
+/// `accepts_outage`, it fails only if the service would not return, because no node can run its new servers.
+[[nodiscard]] result<void> check_spares_kept_servers(const published_state& state,
+                                                     const IceGrid::ApplicationDescriptor& added, bool accepts_outage);
+
+}  // namespace muster::registry
