@@ -284,6 +284,18 @@ class RefusalTest(DevTest):
             self.assert_refused(result, 1, f"no program muster in the directory {self.data}", "MUSTER_BIN")
 
 
+class StoryTest(unittest.TestCase):
+    def test_bash_does_not_print_killed_if_a_program_dies_while_the_story_is_told(self):
+        script = """set -eu; source tools/demo/story.sh
+                    tail -f /dev/null & kill -9 $!
+                    while [ -e /proc/$! ]; do :; done
+                    tell_line a 'time=1 event=master_lost'; tell_line a '0.1  listing key=k refs=[b/user/c(d)]'
+                    { wait $! || :; } 2>/dev/null"""
+        done = subprocess.run(["bash", "-s"], input=f"main() {{ {script}; }}; main; exit", cwd=SOURCES, text=True,
+                              capture_output=True, check=True)
+        self.assertEqual((len(done.stdout.splitlines()), done.stderr), (2, ""))
+
+
 class SelectionTest(DevTest):
     """What `./dev test --filter` builds."""
 

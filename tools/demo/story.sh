@@ -33,7 +33,9 @@ say() { printf '[%s] %s\n' "$1" "$2"; } # say NAME SENTENCE
 # Fills $field from KEY=VALUE pairs. A value is a word, a "quoted text" or a [list], and loses its quotes or brackets.
 parse_fields() { # parse_fields TEXT
   local rest=$1 pair='^ *([a-z_]+)=("(([^"\\]|\\.)*)"|\[([^]]*)\]|([^ "[]*))'
-  field=()
+  # Not `field=()`: bash parses that when it runs, and then prints "Killed" for a program that has just been killed.
+  unset field
+  declare -gA field
   while [[ $rest =~ $pair ]]; do
     field[${BASH_REMATCH[1]}]=${BASH_REMATCH[3]}${BASH_REMATCH[5]}${BASH_REMATCH[6]}
     rest=${rest:${#BASH_REMATCH[0]}}
