@@ -6,9 +6,9 @@
 
 #include <array>
 #include <fstream>
-#include <sstream>
 
 #include "muster/grid/front_end/first_token.hpp"
+#include "muster/grid/node/processes/proc_text.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::apps {
@@ -21,12 +21,9 @@ bool has_foreign_listener(std::int64_t port, uid_t owner) {
     std::ifstream table{path};
     std::string line;
     for (std::getline(table, line); std::getline(table, line);) {
-      std::array<std::string, 8> columns;
-      std::istringstream words{line};
-      for (auto& column : columns) words >> column;
-      const auto& [slot, local, remote, state, queues, timer, retransmits, user] = columns;
-      if (state != listening) break;
-      if (local.ends_with(fmt::format(":{:04X}", port)) && user != "0" && user != std::to_string(owner)) return true;
+      const auto row = os::parse_socket(line);
+      if (row.state != listening) break;
+      if (row.port() == port && row.user != 0 && row.user != owner) return true;
     }
   }
   return false;

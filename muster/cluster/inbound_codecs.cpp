@@ -1,30 +1,10 @@
 #include "muster/cluster/inbound_codecs.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/missing_answer.hpp"
 #include "muster/cluster/path_messages.hpp"
 
 namespace muster::cluster {
-namespace {
-
-error read_missing_answer(byte_reader& reader) {
-  using actor_kernel::unanswered_reason;
-  const unanswered_reason reason{reader.u8()};
-  if (reason == unanswered_reason::refused) {
-    // A later release may send an error code that this one does not know.
-    const int code = reader.u8();
-    return {code <= static_cast<int>(errc::unsupported) ? static_cast<errc>(code) : errc::outcome_unknown,
-            std::string{reader.string()}, /*has_reached_no_handler=*/!reader.at_end() && reader.u8() == 1};
-  }
-  if (reason == unanswered_reason::beyond_limit) {
-    if (!reader.at_end()) return {errc::limit_exceeded, std::string{reader.string()}};
-    return {errc::limit_exceeded,
-            "the answer is larger than cluster.frame-bytes-max, or the send queue of its node is full"};
-  }
-  return {errc::unsupported,
-          "the answer cannot be sent: its type needs a message_name and serialisable members, or a muster::codec"};
-}
-
-}  // namespace
 
 std::string inbound_codecs::shape_of(std::string_view name) const {
   // The library's own messages have their own rules for upgrades.

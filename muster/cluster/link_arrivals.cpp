@@ -9,6 +9,7 @@
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/path_messages.hpp"
 #include "muster/cluster/request_heading.hpp"
+#include "muster/cluster/shape_notice.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/receiver.hpp"
 
@@ -128,9 +129,8 @@ class batch_delivery {
   }
 
   void learn_shape(byte_view content) const {
-    byte_reader reader{content};
-    const std::string_view name = reader.string();
-    if (!link_->handle_shape(name, reader.string())) return;
+    const auto [name, shape] = decode_shape_notice(content);
+    if (!link_->handle_shape(name, shape)) return;
     incoming_.kernel().write(event{severity::warning, "message_type_differs"}
                                  .with("node", link_->settings().self.name)
                                  .with("from", link_->settings().peer.name)

@@ -11,6 +11,7 @@
 #include "muster/cluster/old_requests.hpp"
 #include "muster/cluster/request_heading.hpp"
 #include "muster/cluster/shape.hpp"
+#include "muster/cluster/shape_notice.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/receiver.hpp"
 
@@ -115,11 +116,8 @@ auto peer_link::update(Change&& change) {
 void peer_link::announce_shape(links::sender& out, std::string_view name) const {
   const std::string shape = setup_.codecs ? setup_.codecs->shape_of(name) : std::string{};
   if (shape.empty()) return;
-  byte_writer content;
-  content.string(name);
-  content.string(shape);
   // No other message has this notice's path or sender, so the notice never waits behind a large message.
-  out.add({{.path = link_notice::shape_path, .name = link_notice::shape}, std::move(content).take()},
+  out.add({{.path = link_notice::shape_path, .name = link_notice::shape}, encode_shape_notice({name, shape})},
           {.sender = std::numeric_limits<std::uint64_t>::max()});
 }
 

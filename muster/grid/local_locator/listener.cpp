@@ -1,7 +1,7 @@
 #include "muster/grid/local_locator/listener.hpp"
 
-#include <sstream>
 #include <string>
+#include "muster/grid/local_locator/port_choice.hpp"
 #include "muster/grid/node/processes/state_file.hpp"
 
 namespace muster::local_locator {
@@ -22,24 +22,21 @@ result<tcp::acceptor> listen_at(boost::asio::io_context& context, const tcp::end
 
 }  // namespace
 
-// The file has the wanted port and the chosen one.
 result<tcp::acceptor> listen(boost::asio::io_context& context, const config::host_and_port& wanted,
                              const std::filesystem::path& file, os::passed_sockets& inherited, event_log& log) {
   const auto address = boost::asio::ip::make_address(wanted.host);
-  std::uint16_t wanted_before = 0;
-  std::uint16_t chosen = 0;
   const os::state_file choice{file, envelope::bare_form::text};
   const auto stored = choice.load(log);
   if (!stored) return fail(stored.error());
-  std::istringstream{std::string{stored->content.begin(), stored->content.end()}} >> wanted_before >> chosen;
-  const auto first = chosen != 0 && wanted_before == wanted.port ? chosen : wanted.port;
+  const auto before = parse_port_choice(std::string{stored->content.begin(), stored->content.end()});
+  const auto first = before.chosen != 0 && before.wanted == wanted.port ? before.chosen : wanted.port;
   auto acceptor = listen_at(context, {address, first}, inherited);
   if (!acceptor && first != wanted.port) acceptor = listen_at(context, {address, wanted.port}, inherited);
   if (!acceptor) acceptor = listen_at(context, {address, 0}, inherited);
   if (!acceptor) return acceptor;
   const auto port = acceptor->local_endpoint().port();
   if (port == first) return acceptor;
-  const auto text = fmt::format("{} {}\n", wanted.port, port);
+  const auto text = format_port_choice({.wanted = wanted.port, .chosen = port});
   const auto saved = choice.save(bytes{text.begin(), text.end()});
   if (first == 0 && saved) return acceptor;
   log.write(event{severity::warning, "locator_port_changed"}.with(

@@ -9,6 +9,7 @@
 #include "muster/base/overloaded.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/front_end/api/batch_body.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
 
@@ -137,24 +138,16 @@ void apply_change(const call& asked) {
 }
 
 void apply_changes(const call& asked) {
-  std::vector<catalog::change> changes;
-  const bytes body = bytes_from_base64(asked.body);
-  for (byte_reader in{body}; !in.at_end() || changes.empty();) {
-    auto wanted = catalog::decode(in.blob());
-    if (!wanted || changes.size() == batch_changes_max) {
-      return asked.refuse(
-          {errc::invalid_argument, fmt::format("the body is not a list of 1 to {} changes", batch_changes_max)});
-    }
-    changes.push_back(*std::move(wanted));
-  }
+  const auto changes = read_batch_body(asked.body);
+  if (!changes) return asked.refuse(changes.error());
   // The first failure is the answer.
-  const auto open_count = std::make_shared<std::atomic<std::ptrdiff_t>>(std::ssize(changes));
+  const auto open_count = std::make_shared<std::atomic<std::ptrdiff_t>>(std::ssize(*changes));
   const auto count = [open_count,
                       done = std::make_shared<responder>(asked.done)](const registry::admin_result<void>& outcome) {
     if (outcome && --*open_count == 0) (*done)({.body = "{}"});
     if (!outcome && open_count->exchange(0) > 0) (*done)(to_response(outcome.error().cause));
   };
-  for (const auto& wanted : changes) make_change(asked, wanted, /*policy=*/{}, count);
+  for (const auto& wanted : *changes) make_change(asked, wanted, /*policy=*/{}, count);
 }
 
 }  // namespace muster::api

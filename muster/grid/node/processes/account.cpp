@@ -14,6 +14,7 @@
 #include <fstream>
 #include <limits>
 
+#include "muster/grid/node/processes/proc_text.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::os {
@@ -36,20 +37,11 @@ result<account> look_up_account(int (*look_up)(Key, passwd*, char*, std::size_t,
   return account{entry.pw_name, entry.pw_uid, entry.pw_gid, entry.pw_dir, entry.pw_shell};
 }
 
-/// A line of /proc/self/uid_map; see user_namespaces(7).
-struct id_range {
-  std::uint64_t inside{0};
-  std::uint64_t outside{0};
-  std::uint64_t count{0};
-};
-
 /// The user ids that this process's user namespace maps. A kernel without user namespaces maps all of them.
 std::vector<id_range> mapped_users() {
   std::ifstream map{"/proc/self/uid_map"};
   if (!map) return {{.count = std::numeric_limits<uid_t>::max()}};
-  std::vector<id_range> ranges;
-  for (id_range next; map >> next.inside >> next.outside >> next.count;) ranges.push_back(next);
-  return ranges;
+  return parse_id_map(map);
 }
 
 bool is_mapped(uid_t user) {

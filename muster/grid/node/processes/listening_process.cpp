@@ -6,42 +6,18 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/file_user_guard.hpp"
+#include "muster/grid/node/processes/proc_text.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
 #include "muster/grid/node/processes/process_mark.hpp"
 
 namespace muster::os {
 namespace {
-
-/// A row of /proc/net/tcp, which any user may read.
-struct listed_socket {
-  std::string local_address;
-  std::string remote_address;
-  std::string state;
-  uid_t user{};
-  std::string name;  ///< as the target of a link in /proc/<pid>/fd, such as "socket:[4711]"
-
-  [[nodiscard]] std::uint16_t port() const {
-    return static_cast<std::uint16_t>(std::strtoul(&local_address[local_address.find(':') + 1], nullptr, 16));
-  }
-};
-
-listed_socket parse_socket(const std::string& line) {
-  listed_socket out;
-  std::istringstream fields{line};
-  std::string skipped, inode;
-  fields >> skipped >> out.local_address >> out.remote_address >> out.state >> skipped >> skipped >> skipped >>
-      out.user >> skipped >> inode;
-  out.name = "socket:[" + inode + "]";
-  return out;
-}
 
 std::vector<listed_socket> listeners_on(const std::set<std::uint16_t>& ports) {
   std::vector<listed_socket> out;
@@ -120,13 +96,7 @@ std::optional<listed_socket> calling_socket_of(const local_connection& connectio
   return std::nullopt;
 }
 
-std::optional<uid_t> user_of(pid_t pid) {
-  const auto status = read_proc_file(pid, "status");
-  constexpr std::string_view label = "\nUid:";
-  const auto start = status.find(label);
-  if (start == status.npos) return std::nullopt;
-  return static_cast<uid_t>(std::strtoul(&status[start + label.size()], nullptr, 10));
-}
+std::optional<uid_t> user_of(pid_t pid) { return parse_real_user(read_proc_file(pid, "status")); }
 
 bool may_have(pid_t pid, const listed_socket& socket) {
   const auto sockets = sockets_of(pid);

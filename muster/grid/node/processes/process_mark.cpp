@@ -3,8 +3,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
-#include <cstdlib>
-
+#include "muster/grid/node/processes/proc_text.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
 
 namespace muster::os {
@@ -26,10 +25,7 @@ std::uint64_t mark_for(const directory& servers, const std::string& server) {
 
 std::uint64_t mark_of(pid_t pid) {
   // Unlike prlimit(2), the file needs no rights over the process.
-  constexpr std::string_view row = "Max file locks";
-  const std::string limits = read_proc_file(pid, "limits");
-  const std::size_t position = limits.find(row);
-  return position == std::string::npos ? 0 : std::strtoull(&limits[position + row.size()], nullptr, 10);
+  return parse_lock_limit(read_proc_file(pid, "limits"));
 }
 
 }  // namespace muster::os

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string_view>
+#include <utility>
+
+#include "muster/base/codec.hpp"
+
+namespace muster::cluster {
+
+/// The content of the message `link_notice::shape`.
+struct shape_notice {
+  std::string_view name;
+  std::string_view shape;
+
+  friend bool operator==(const shape_notice&, const shape_notice&) = default;
+};
+
+[[nodiscard]] inline bytes encode_shape_notice(const shape_notice& announced) {
+  byte_writer out;
+  out.string(announced.name);
+  out.string(announced.shape);
+  return std::move(out).take();
+}
+
+/// Returns views into `input`. A malformed notice has an empty shape, which fits every other shape.
+[[nodiscard]] inline shape_notice decode_shape_notice(byte_view input) noexcept {
+  byte_reader in{input};
+  const std::string_view name = in.string();
+  return {name, in.string()};
+}
+
+}  // namespace muster::cluster

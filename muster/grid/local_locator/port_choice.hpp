@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <sstream>
+#include <string>
+
+#include <fmt/format.h>
+
+namespace muster::local_locator {
+
+/// The content of the file `locator-port`.
+struct port_choice {
+  std::uint16_t wanted{0};  ///< the port that was configured when the choice was made
+  std::uint16_t chosen{0};  ///< 0 if there is no choice
+
+  friend bool operator==(const port_choice&, const port_choice&) = default;
+};
+
+[[nodiscard]] inline std::string format_port_choice(port_choice choice) {
+  return fmt::format("{} {}\n", choice.wanted, choice.chosen);
+}
+
+/// Any input is safe. A port that is missing is 0.
+[[nodiscard]] inline port_choice parse_port_choice(const std::string& text) {
+  port_choice out;
+  std::istringstream{text} >> out.wanted >> out.chosen;
+  return out;
+}
+
+}  // namespace muster::local_locator
