@@ -1,8 +1,12 @@
-// Fuzzes the frames and notices between guests and cluster members. Any input that decodes must survive a round trip.
+// Fuzzes the frames and notices between guests and cluster members, the shape notices of links, and the notices of
+// unanswered asks. Any input that decodes must survive a round trip.
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/cluster/guests/wire.hpp"
+#include "muster/cluster/missing_answer.hpp"
+#include "muster/cluster/shape.hpp"
+#include "muster/cluster/shape_notice.hpp"
 
 namespace fuzz_guest_frame {
 namespace {
@@ -30,9 +34,29 @@ void read_notice(byte_view input) {
                    "a round trip gives the same value");
 }
 
+void read_shape_notice(byte_view input) {
+  const auto decoded = cluster::decode_shape_notice(input);
+  const bytes encoded = cluster::encode_shape_notice(decoded);
+  MUSTER_INVARIANT(cluster::decode_shape_notice(encoded) == decoded, "a round trip gives the same value");
+  // Any string may be compared, so the name serves as the receiver's shape.
+  const auto [own, announced] = decoded;
+  MUSTER_INVARIANT(cluster::shapes_fit(own, announced) == cluster::shapes_fit(announced, own),
+                   "both nodes reach the same verdict");
+  MUSTER_INVARIANT(cluster::shapes_fit(announced, announced), "a shape fits itself");
+  MUSTER_INVARIANT(cluster::shapes_fit(announced, announced.substr(0, announced.size() / 2)),
+                   "a truncated shape fits the whole one");
+}
+
+void read_unanswered_notice(byte_view input) {
+  byte_reader reader{input};
+  MUSTER_INVARIANT(cluster::read_missing_answer(reader).code <= errc::unsupported, "this release knows the error code");
+}
+
 void run(const std::uint8_t* data, std::size_t size) {
   read_signal({data, size});
   read_notice({data, size});
+  read_shape_notice({data, size});
+  read_unanswered_notice({data, size});
 }
 
 const fuzz::target registered{"guest_frame", run};
