@@ -2,7 +2,7 @@
 # bin/fuzz-<name>. Every build also has bin/replay, with which a test runs each input of fuzz/corpus/<name>/ once.
 # The targets link the libraries that parse external input.
 set(libraries muster_warnings muster_ice muster_front_end_dns muster_placement muster_console_command muster_ice_cluster
-    muster_local_locator muster_agent muster_arbiter muster_client muster_runtime muster_log_lines)
+    muster_local_locator muster_agent muster_arbiter muster_client muster_runtime muster_log_lines muster_test_slice)
 file(GLOB targets CONFIGURE_DEPENDS *.fuzz.cpp)
 
 # This parser is compiled a second time, so that the targets need not link all commands and daemons.
