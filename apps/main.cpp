@@ -1,11 +1,14 @@
 #include <cstdio>
 #include <filesystem>
+#include <stdexcept>
 #include <string>
 #include <system_error>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
 #include <fmt/format.h>
+#include <boost/system/system_error.hpp>
 
 #include "apps/common/trusted_certificates.hpp"
 #include "apps/subcommands.hpp"
@@ -24,6 +27,35 @@ static int run(const config::run_agent& command) { return run_agent("muster agen
 
 static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
 
+/// Runs a command that reads the registry's answers. Boost.JSON throws if an answer lacks a member or has one of
+/// another type. The type of that exception depends on the version of Boost.
+template <typename Command>
+static int run_checking_answers(const Command& command) {
+  const auto report = [](const std::exception& cause) {
+    print_error("muster", error{errc::incompatible,
+                                fmt::format("an answer does not have the form that this command expects ({}); use the "
+                                            "same version of muster as the replicas, and check whether a change that "
+                                            "you asked for has taken effect",
+                                            cause.what())});
+    return 1;
+  };
+  try {
+    return run(command);
+  } catch (const std::out_of_range& cause) {
+    return report(cause);
+  } catch (const std::invalid_argument& cause) {
+    return report(cause);
+  } catch (const boost::system::system_error& cause) {
+    return report(cause);
+  }
+}
+
+template <typename Command>
+constexpr bool reads_answers =
+    std::is_same_v<Command, config::run_operate> || std::is_same_v<Command, config::run_app> ||
+    std::is_same_v<Command, config::deploy_program> || std::is_same_v<Command, config::run_events> ||
+    std::is_same_v<Command, config::complete_word>;
+
 static int run_program(const std::string& program, const std::vector<std::string>& arguments) {
   // When started through a symlink with one of these names, `muster` acts as IceGrid's program of that name.
   if (program == "icegridregistry") return run_registry(program, arguments);
@@ -34,9 +66,9 @@ static int run_program(const std::string& program, const std::vector<std::string
     print_error("muster", command.error().message);
     return 2;
   }
-  const auto run_command = [](const auto& parsed) {
+  const auto run_command = []<typename Command>(const Command& parsed) {
     if constexpr (requires { parsed.writes_json; }) set_json_errors(parsed.writes_json);
-    return run(parsed);
+    return reads_answers<Command> ? run_checking_answers(parsed) : run(parsed);
   };
   const int status = std::visit(run_command, *command);
   if (status == 1) print_json_errors();

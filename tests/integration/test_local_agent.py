@@ -194,5 +194,31 @@ class TokenFileTest(NodeTest):
         self.assertTrue(self.is_sent(self.file, listener=NOBODY))
 
 
+class UnexpectedAnswerTest(unittest.TestCase):
+    def run_against(self, body, *words):
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                greeting = {"replica": "Master", "version": "99.0.0", "right": "admin"}
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(json.dumps(greeting if self.path == "/api/v1/caller" else body).encode())
+
+            def log_message(self, *_):
+                pass
+        with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+            threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+            result = run(MUSTER, *words, "--agent", f"127.0.0.1:{server.server_port}")
+            server.shutdown()
+        return result
+
+    def test_a_command_does_not_abort_if_an_answer_lacks_a_member(self):
+        for words in (["status"], ["status", "--json"], ["services", "list"], ["nodes", "list"], ["app", "list"]):
+            for body in ({}, 7):
+                with self.subTest(words=words, body=body):
+                    result = self.run_against(body, *words)
+                    self.assertEqual(result.returncode, 1, result.stderr)
+                    self.assertIn("does not have the form that this command expects", result.stderr)
+
+
 if __name__ == "__main__":
     unittest.main()
