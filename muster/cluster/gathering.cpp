@@ -14,6 +14,17 @@ namespace {
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
 constexpr int transfer_factor = 5;
+/// If many members are late, the cause is usually overload and not loss. Greeting them all would add to that load.
+constexpr std::size_t greetings_per_round_max = 8;
+
+/// Greets some of the members. Consecutive rounds choose different ones, until each has had its turn.
+void greet_some(const auto& members, std::size_t round, gossip::replicator& registrations) {
+  const std::size_t stride = (members.size() + greetings_per_round_max - 1) / greetings_per_round_max;
+  std::size_t position = 0;
+  for (const auto& [member, version] : members) {
+    if (position++ % stride == round % stride) registrations.greet(member);
+  }
+}
 
 }  // namespace
 
@@ -73,7 +84,7 @@ bool gathering::advance(gossip::replicator& registrations, instant now) {
   }
   if (now >= next_round_) {
     next_round_ = now + round_interval;
-    for (const auto& [member, version] : members_) registrations.greet(member);
+    greet_some(members_, static_cast<std::size_t>((now - joined_at_) / round_interval), registrations);
   }
   if (seeds_.empty() && now < seed_wait_end_) next_round_ = std::min(next_round_, seed_wait_end_);
   return false;
