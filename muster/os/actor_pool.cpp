@@ -99,7 +99,11 @@ void actor_pool::execute_first(runnable& turn) {
 }
 
 void actor_pool::execute_here(runnable& turn) {
-  if (!allows_inline_turns_ || !turn_chain::record_send()) return execute(turn);
+  if (!allows_inline_turns_) return execute(turn);
+  if (!turn_chain::record_send()) {
+    if (!turn_chain::try_set_successor(this, turn)) parts_->shared.execute(turn, turn_threads::urgency::streamed);
+    return;
+  }
   int chain_length = 0;
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);

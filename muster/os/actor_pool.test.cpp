@@ -186,6 +186,28 @@ TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_the_tell_of_a
   EXPECT_TRUE(outcome.get());
 }
 
+TEST(actor_pool, delivers_the_end_of_a_stream_to_a_system_actor_while_its_sender_blocks) {
+  constexpr int stream_length = 5'000;
+  for (const bool reads_sockets : {false, true}) {
+    std::atomic<int> received{0};
+    std::promise<bool> has_delivered_all;
+    const auto pool = pool_of(2);
+    ASSERT_TRUE(!reads_sockets || pool->poller());
+    actor_system system{"pool", {.runs_on = pool}};
+    const auto target = system.spawn_system<numbered_message>(brief_options, [&](numbered_message) { ++received; });
+    const auto sender = system.spawn<int>("sender", [&](int rounds) {
+      bool is_complete = true;
+      for (int round = 1; round <= rounds && is_complete; ++round) {
+        for (int number = 0; number < stream_length; ++number) target.tell({0, number});
+        is_complete = tests::eventually([&] { return received == round * stream_length; });
+      }
+      has_delivered_all.set_value(is_complete);
+    });
+    sender.tell(20);
+    EXPECT_TRUE(has_delivered_all.get_future().get());
+  }
+}
+
 TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all_allow_it) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};

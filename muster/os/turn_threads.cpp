@@ -124,10 +124,14 @@ void turn_threads::enqueue(runnable& turn, urgency turn_urgency) {
   {
     std::unique_lock lock{mutex_, std::defer_lock};
     lock_eagerly(lock);
-    if (this_worker() != nullptr && this_worker()->keeps_followers_of == this) queue_follower(*this_worker());
+    const bool is_in_shared_slot = this_worker() != nullptr && this_worker()->keeps_followers_of == this;
+    if (is_in_shared_slot) queue_follower(*this_worker());
     schedule_.push(turn);
     update_allows_followers();
-    if (is_napping_ && (turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
+    // Only a thread of the pool can take the turn itself when it has finished sending.
+    const bool is_streamed = turn_urgency == urgency::streamed && is_in_shared_slot;
+    has_stream_ = has_stream_ || is_streamed;
+    if (is_napping_ && (is_streamed || turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
       return wake_monitor_if_needed();
     }
     wake = on_schedule_changed();
@@ -267,9 +271,10 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
 }
 
 bool turn_threads::should_nap() {
+  const bool is_streaming = std::exchange(has_stream_, false) && schedule_.running_shared() != 0;
   // A napping thread does not read the sockets, so another thread must.
   if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
-  return pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
+  return is_streaming || pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
 }
 
 bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout) {

@@ -34,7 +34,8 @@ namespace muster::os {
 ///
 /// While turns are rapid (see `turn_pace`), one idle thread *naps*: it sleeps only for a moment, and then looks for
 /// work by itself. Meanwhile no thread is woken for a single user turn, which a busy thread will most likely take
-/// first.
+/// first. A thread also naps while a user turn streams messages to a system actor. That actor then finds more messages
+/// in each of its turns, which matters most for the cluster's node: it writes them to a socket with one system call.
 ///
 /// A thread that naps or is waking up is a *lookout*. While there is a lookout and the queue is empty, a running turn
 /// may keep one turn that it schedules as its *follower*. The follower runs next in the same slot, without the lock.
@@ -64,6 +65,7 @@ class turn_threads {
   enum class urgency : std::uint8_t {
     normal,
     may_gather,  ///< the turn may wait for the end of a nap, even if no thread is busy
+    streamed,    ///< the calling thread sends messages in rapid succession, and will probably send more
   };
   void execute(runnable& turn, urgency turn_urgency = urgency::normal);
   /// Waits until no turn runs or waits.
@@ -152,6 +154,7 @@ class turn_threads {
   turn_pace pace_;
   actor_kernel::blocking_pace blocking_pace_;
   bool is_napping_{false};  // a thread will look at the schedule soon, even if it is not woken
+  bool has_stream_{false};  // a user turn has scheduled a `streamed` turn since a thread last went to sleep
   monitor_state monitor_state_{monitor_state::idle};
   lending lending_;
   bool is_stopping_{false};
