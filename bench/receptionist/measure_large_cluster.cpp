@@ -61,7 +61,7 @@ void measure_cluster_of(receptionist_context& env, std::size_t size, const std::
                .unit = std::move(unit),
                .targets = std::move(targets)};
   };
-  const std::vector rows{row_of("from the start until all know all", "ms"),
+  const std::vector rows{row_of("from the start until all list the actors of all", "ms"),
                          row_of("until all know of a registration, p50", "ms", spread_targets),
                          row_of("processor time of an idle node in a second", "ms"), row_of("sockets of a node", "")};
   measure_interleaved(env, rows, [&](side contender) {

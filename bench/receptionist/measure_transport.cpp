@@ -6,7 +6,6 @@
 #include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "bench/interleaved.hpp"
 #include "bench/receptionist/measures.hpp"
@@ -76,6 +75,17 @@ best_samples best_of(const std::map<std::string, remote_samples>& by_setting) {
   return best;
 }
 
+/// The best number of Erlang's schedulers, and whether they should spin, depend on the machine and on the use of TLS.
+/// So each row takes the best of these settings.
+const std::map<std::string, std::vector<std::string>>& erlang_settings() {
+  static const std::map<std::string, std::vector<std::string>> flags_by_name{
+      {"pg: defaults", {}},
+      {"pg: +sbwt none +zdbbl 32768", {"+sbwt", "none", "+zdbbl", "32768"}},
+      {"pg: +S 1", {"+S", "1"}},
+      {"pg: +S 1 +sbwt very_long", {"+S", "1", "+sbwt", "very_long"}}};
+  return flags_by_name;
+}
+
 /// Two connected processes that form no cluster: those of CAF, or of bare TCP.
 struct connected_pair {
   connected_pair(receptionist_context& env, const std::string& name, const std::vector<std::string>& command)
@@ -89,14 +99,21 @@ struct connected_pair {
 };
 
 struct remote_comparison {
-  void sample_cluster(receptionist_context& env, side contender) {
-    peer_group nodes{env, contender, /*count=*/2};
+  void sample_muster(receptionist_context& env) {
+    peer_group nodes{env, side::muster, /*count=*/2};
     nodes[1].ask("echo");
-    remote_samples& samples = contender == side::pg ? erlang : own;
-    samples.add_round_trip(env, nodes[0]);
-    if (contender == side::muster) samples.add_asks(env, nodes[0]);
-    samples.add_stream(env, nodes[0]);
-    if (contender == side::muster) samples.add_integers(env, nodes[0]);
+    own.add_round_trip(env, nodes[0]);
+    own.add_asks(env, nodes[0]);
+    own.add_stream(env, nodes[0]);
+    own.add_integers(env, nodes[0]);
+  }
+  void sample_erlang(receptionist_context& env) {
+    for (const auto& [setting, flags] : erlang_settings()) {
+      peer_group nodes{env, side::pg, /*count=*/2, flags};
+      nodes[1].ask("echo");
+      erlang_by_setting[setting].add_round_trip(env, nodes[0]);
+      erlang_by_setting[setting].add_stream(env, nodes[0]);
+    }
   }
   void sample_bare_tcp(receptionist_context& env) {
     connected_pair pair{env, "tcp", {env.own_program, "--tcp-peer"}};
@@ -116,7 +133,7 @@ struct remote_comparison {
   [[nodiscard]] std::vector<row> rows() const;
 
   remote_samples own;
-  remote_samples erlang;
+  std::map<std::string, remote_samples> erlang_by_setting;
   std::map<std::string, remote_samples> caf_by_setting;
   std::string caf_remark;
   remote_samples bare_tcp;
@@ -125,6 +142,7 @@ struct remote_comparison {
 std::vector<row> remote_comparison::rows() const {
   const std::string measurement = "remote-messages";
   const std::string round_trip = "round trip between actors of two processes, mean";
+  const auto erlang = best_of(erlang_by_setting).samples;
   const auto caf = best_of(caf_by_setting).samples;
   return {
       {.measurement = measurement,
@@ -173,17 +191,14 @@ std::vector<row> remote_comparison::rows() const {
 void measure_remote_messages(receptionist_context& env) {
   remote_comparison comparison;
   interleaved(env.rounds, env.sides.size() + 2, [&](std::size_t n) {
-    if (n < env.sides.size()) return comparison.sample_cluster(env, env.sides[n]);
+    if (n < env.sides.size())
+      return env.sides[n] == side::pg ? comparison.sample_erlang(env) : comparison.sample_muster(env);
     n == env.sides.size() ? comparison.sample_bare_tcp(env) : comparison.sample_caf(env);
   });
   for (auto& line : comparison.rows()) env.rows.push_back(std::move(line));
 }
 
 void measure_remote_tls(receptionist_context& env) {
-  // Erlang's TLS passes each message through further Erlang processes, so the best number of schedulers, and whether
-  // they should spin, depend on the machine. Each row takes the best setting.
-  const std::vector<std::vector<std::string>> erlang_settings{
-      {}, {"+sbwt", "none", "+zdbbl", "32768"}, {"+S", "1"}, {"+S", "1", "+sbwt", "very_long"}};
   const certificate_authority authority{env.folder.make("tls")};
   const auto sample = [&](side contender, const std::vector<std::string>& options, remote_samples& samples) {
     peer_group nodes{env, contender, /*count=*/2, options, &authority};
@@ -195,10 +210,7 @@ void measure_remote_tls(receptionist_context& env) {
   std::map<std::string, remote_samples> erlang_by_setting;
   interleaved(env.rounds, env.sides.size(), [&](std::size_t n) {
     if (env.sides[n] == side::muster) return sample(side::muster, {}, own);
-    for (const auto& flags : erlang_settings) {
-      const auto setting = flags.empty() ? "pg: defaults" : fmt::format("pg: {}", fmt::join(flags, " "));
-      sample(side::pg, flags, erlang_by_setting[setting]);
-    }
+    for (const auto& [setting, flags] : erlang_settings()) sample(side::pg, flags, erlang_by_setting[setting]);
   });
   const auto erlang = best_of(erlang_by_setting);
   env.rows.push_back({.measurement = "remote-tls",

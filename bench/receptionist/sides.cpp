@@ -1,5 +1,6 @@
 #include "bench/receptionist/sides.hpp"
 
+#include <array>
 #include <cstdlib>
 #include <fstream>
 #include <initializer_list>
@@ -114,6 +115,8 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
   // take most of the time until the nodes are connected.
   const std::vector<std::string> pg_flags{"+sbwt",    "none", "+sbwtdcpu",    "none",
                                           "+sbwtdio", "none", "-connect_all", "false"};
+  // Like a real program, each node subscribes and registers while it is still joining.
+  constexpr std::array first_commands{"follow present", "follow absent", "register present"};
   const auto folder = env.folder.make(std::string{to_text(contender)});
   if (contender == side::pg && !env.pg) env.pg.emplace(env.folder, env.pg_source);
   std::vector<std::string> others;
@@ -123,10 +126,15 @@ peer_group::peer_group(receptionist_context& env, side contender, std::size_t co
     const auto command = contender == side::pg ? env.pg->command(name, others, pg_flags)
                                                : muster_command(env.own_program, name, address, others);
     nodes_.emplace_back(fmt::format("{} {}", to_text(contender), name), command, folder / (name + ".log"));
+    for (const char* line : first_commands) nodes_.back().send_line(line);
     if (contender == side::pg || others.empty()) others.push_back(address);
   }
   first_address_ = others.front();
-  for (auto& node : nodes_) node.ask(fmt::format("members {}", count));
+  for (auto& node : nodes_) {
+    for (std::size_t i = 0; i < first_commands.size(); ++i) (void)node.read_answer();
+    node.ask(fmt::format("members {}", count));
+    node.ask(fmt::format("await present {}", count));
+  }
 }
 
 peer_process& peer_group::add_node(receptionist_context& env) {
