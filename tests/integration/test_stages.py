@@ -51,9 +51,10 @@ class StagesTest(unittest.TestCase):
     def test_a_plain_run_always_runs_the_usual_stages(self):
         for _ in range(2):
             summary = self.run_stages()
-            self.assertEqual(self.calls(), ["test --no-skips", "check", "docs", "test extended --no-skips"])
+            self.assertEqual(self.calls(), ["test --no-skips", "check", "docs", "test extended --no-skips",
+                                            r"test --no-skips tsan --filter ^tsan:(actor|os)\."])
             self.assertEqual([stage for stage in summary if summary[stage] == "passed"],
-                             ["test", "check", "docs", "extended"])
+                             ["test", "check", "docs", "extended", "tsan-actors"])
 
     def test_all_begins_with_the_sanitizers_and_has_each_group_of_tests(self):
         self.assertEqual(set(self.run_stages("--all").values()), {"passed"})
