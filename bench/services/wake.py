@@ -40,7 +40,7 @@ def measure_wake(muster: str) -> Figures:
             resolver.sendto(QUERY, ("127.0.0.1", side.dns_port))
             answer, answered = resolver.recv(512), time.monotonic()
             assert struct.unpack("!6H", answer[:12])[3] == 1, answer
-            wait_until(lambda: note.read_text() != "", "the program has written its note")
+            wait_until(lambda: note.exists() and note.read_text() != "", "the program has written its note")
             listening = float(note.read_text())
             until_listening.append(1000 * (listening - asked))
             until_answer.append(1000 * (answered - listening))
