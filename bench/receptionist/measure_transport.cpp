@@ -191,8 +191,9 @@ std::vector<row> remote_comparison::rows() const {
 void measure_remote_messages(receptionist_context& env) {
   remote_comparison comparison;
   interleaved(env.rounds, env.sides.size() + 2, [&](std::size_t n) {
-    if (n < env.sides.size())
+    if (n < env.sides.size()) {
       return env.sides[n] == side::pg ? comparison.sample_erlang(env) : comparison.sample_muster(env);
+    }
     n == env.sides.size() ? comparison.sample_bare_tcp(env) : comparison.sample_caf(env);
   });
   for (auto& line : comparison.rows()) env.rows.push_back(std::move(line));
