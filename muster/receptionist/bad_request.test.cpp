@@ -1,6 +1,7 @@
 // An exception in a function that was given to `offer`, while its other coroutines wait.
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include <memory>
 #include <stdexcept>
@@ -10,6 +11,7 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
+#include "muster/receptionist/listing_table.hpp"
 #include "muster/receptionist/service_host.hpp"
 
 namespace muster::bad_request_tests {
@@ -166,6 +168,56 @@ TEST_F(one_bad_request, ends_the_timers_and_children_of_the_old_copy_with_that_c
   env_.advance(10s);
   EXPECT_TRUE(helpers.at(0).is_stopped() && helpers.at(1).is_stopped());
   EXPECT_EQ(ticks, 2);
+}
+
+TEST_F(one_bad_request, leaves_the_new_copy_its_access_to_the_receptionist) {
+  const auto shop = host_.offer(order_key, [this](auto& self, order wanted) {
+    if (wanted.throws == order::fault::at_once) throw std::runtime_error{"no number"};
+    return self.receptionist() == host_.receptionist() ? 1 : 2;
+  });
+  (void)ask(shop, {0s, order::fault::at_once});
+  auto next = ask(shop, {});
+  env_.advance(1s);
+  EXPECT_EQ(value_of(next), 1);
+}
+
+TEST_F(one_bad_request, that_stops_the_only_actor_of_a_service_makes_the_next_message_a_dead_letter_at_once) {
+  host_.offer(order_key, [move_only = std::unique_ptr<int>{}](order) -> int { throw std::runtime_error{"no number"}; });
+  env_.run();
+  host_.service(order_key).tell({});
+  env_.run();
+  host_.service(order_key).tell({});
+  EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
+}
+
+TEST_F(one_bad_request, that_stops_a_registered_actor_leaves_no_memory_behind) {
+  constexpr std::size_t actor_count = 2000;
+  const auto bytes_in_use_after_failures = [this] {
+    for (std::size_t i = 0; i < actor_count; ++i) {
+      const auto shop = host_.offer(
+          order_key, [move_only = std::unique_ptr<int>{}](order) -> int { throw std::runtime_error{"no number"}; });
+      env_.run();
+      shop.tell({});
+      env_.advance(1min);
+      env_.log.events.clear();
+    }
+    return ::mallinfo2().uordblks;  // it never changes under a sanitizer, which has its own allocator
+  };
+  const std::size_t before = bytes_in_use_after_failures();
+  EXPECT_LT(bytes_in_use_after_failures(), before + 10 * actor_count);
+}
+
+TEST(a_growing_listing_table, returns_all_own_registrations_also_during_a_resize) {
+  receptionist::listing_table table{
+      {}, std::make_shared<receptionist::snapshot_table>(), gossip::node_id{"own"}, nullptr};
+  for (std::size_t count = 1; count <= 100; ++count) {
+    table.add_own(any_key{std::to_string(count)}, {gossip::shared_text{"/a"}, /*incarnation=*/1, {}});
+    (void)table.poll_notices();
+    // Each call finishes the resize, so leave time for one to get halfway.
+    if (count % 2 == 0) {
+      ASSERT_EQ(table.own_registrations().size(), count);
+    }
+  }
 }
 
 }  // namespace

@@ -99,6 +99,17 @@ TEST(a_restored_copy, that_the_slaves_have_gone_on_with_deposes_the_master_that_
   EXPECT_TRUE(grid.is("spare", phase::serving) && grid.is("b", phase::active) && grid.is("a", phase::stepped_down));
 }
 
+TEST(a_restored_copy, that_a_slave_follows_deposes_the_returning_master_even_before_its_first_change) {
+  grid_with_backup grid;
+  grid.earlier = grid.at("a").disk.live_copy;
+  grid.start_copy_on("spare", /*is_restored=*/true);
+  grid.cut("a", "b");
+  grid.heal("spare", "b");
+  grid.run(30s);
+  grid.meet();
+  EXPECT_TRUE(grid.is("spare", phase::serving) && grid.is("b", phase::active) && grid.is("a", phase::stepped_down));
+}
+
 TEST(a_restored_copy, does_not_make_a_slave_drop_the_last_acknowledged_change) {
   grid_with_backup grid;
   grid.earlier = grid.at("a").disk.live_copy;
@@ -223,6 +234,13 @@ TEST(other_rows_at_the_same_serial, are_a_dispute_until_the_slave_has_a_new_copy
   grid.start(options);
   grid.run(3s);
   EXPECT_TRUE(grid.at("a").replica->open_disputes(grid.now()).empty());
+}
+
+TEST(a_slave_without_a_digest, is_not_reported_for_different_rows) {
+  grid_with_backup grid;
+  grid.at("b").replica->set_digest(std::nullopt);
+  grid.run(60s);
+  EXPECT_FALSE(grid.reported("a", event_kind::data_differs) || grid.reported("b", event_kind::data_differs));
 }
 
 TEST(a_snapshot, is_not_installed_if_it_differs_from_the_senders_database) {

@@ -184,5 +184,18 @@ TEST_F(an_old_master, is_told_first_how_to_keep_the_changes_of_a_successor_that_
   EXPECT_THAT(old().trouble(), ::testing::ContainsRegex("--initdb-from-replica [bc].*--force would give up"));
 }
 
+TEST_F(an_old_master, does_not_store_a_replica_that_it_has_forgotten_during_its_start) {
+  crash("c");
+  const auto known = old().known_replicas();
+  const auto gone = std::ranges::find(known, "c", &replica_info::name);
+  ASSERT_NE(gone, known.end());
+  boot("a", "Master");
+  ASSERT_TRUE(is("a", phase::asking));
+  old().forget_replica(*gone, now());
+  run(5s);
+  const auto stored = decode_meta(at("a").disk.live_copy.meta.value()).value();
+  EXPECT_EQ(std::ranges::count(stored.known_replicas, "c", &replica_info::name), 0);
+}
+
 }  // namespace
 }  // namespace muster::replication::testing

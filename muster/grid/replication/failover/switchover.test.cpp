@@ -96,6 +96,28 @@ TEST_F(a_promotion, is_not_undone_by_the_answer_to_a_late_acknowledgement) {
   EXPECT_TRUE(grid.sent_to_unknown_peers.empty());
 }
 
+TEST_F(a_promotion, at_a_slave_is_refused_while_its_master_is_running) {
+  const auto promotion = grid.promote("A", "A");
+  settle();
+  ASSERT_FALSE(*grid.answer("A", promotion));
+  EXPECT_EQ(grid.answer("A", promotion)->error().code, errc::not_master);
+  EXPECT_EQ(masters(), "M");
+}
+
+TEST_F(a_promotion, does_not_blame_the_successor_if_the_masters_disk_hangs_and_then_fails) {
+  for (const auto* slave : {"A", "B"}) grid.cut("M", slave);
+  grid.faults.commit_time_max = std::chrono::milliseconds{1};
+  grid.at("M").disk.commit_error = error{errc::io_error, "the disk has failed"};
+  grid.propose("M", "a=1");
+  const auto promotion = grid.promote("M", "A");
+  grid.pause("M");
+  settle();  // the time limit of the switchover passes
+  grid.resume("M");
+  settle();
+  ASSERT_TRUE(grid.is("M", phase::failed));
+  EXPECT_EQ(grid.answer("M", promotion)->error().code, errc::outcome_unknown);
+}
+
 struct a_handover : a_promotion, ::testing::WithParamInterface<int> {};
 INSTANTIATE_TEST_SUITE_P(after_half_milliseconds, a_handover, ::testing::Range(0, 16));
 
