@@ -893,6 +893,7 @@ components:
         cursor: {type: string}
         at_end: {type: boolean}
         gap: {type: boolean}
+        damaged: {type: integer, description: "The number of damaged lines that were skipped; replicas before 0.8.0 omit it"}
     Session:
       type: object
       required: [id, kind, user, age_s, holds_lock]

@@ -182,6 +182,24 @@ class EventLogTest(NodeTest):
             self.assertEqual(subjects(master, "--since", since), ["new"], since)
         self.assertIn("damaged line", run_events(master.database).stderr)
 
+    def test_a_damaged_line_is_not_skipped_silently_by_a_running_replica(self) -> None:
+        master = self.grid.add("Master").start()
+        self.assertEqual(run_events("--locator", self.grid.locator).stderr, "")
+        Path(master.database, "events-9.log").write_text('{"time":"20\n' + event_line(2022, "after"))
+        result = run_events("--locator", self.grid.locator, "--json")
+        self.assertIn(event_line(2022, "after"), result.stdout)
+        self.assertEqual(result.stderr.count("damaged line"), 1)
+
+    def test_a_follower_does_not_repeat_its_warning_while_all_files_are_gone(self) -> None:
+        master = self.grid.add("Master").start()
+        self.add_object("first")
+        with Program(MUSTER, "events", "--locator", self.grid.locator, "--follow", "--json") as follower:
+            wait_until(lambda: any("first" in line for line in follower.lines), "the follower shows the event")
+            Path(master.database, "events-1.log").unlink()
+            wait_until(lambda: follower.errors, "the follower warns of the gap")
+            with self.assertRaises(AssertionError):
+                wait_until(lambda: len(follower.errors) > 1, "the follower warns again", timeout_s=1)
+
     def test_since_misses_no_event_of_a_large_log_after_the_clock_stepped_back(self) -> None:
         master = self.grid.add("Master").start()
         old = event_line(2020, "old" * 100) * 4000

@@ -100,9 +100,13 @@ result<void> grid_events::fetch(replica_log& log) {
     const auto page = registry_.call("GET", {"events"}, parameters);
     if (!page) return fail(page.error());
     log.retry_at.reset();
-    if (page->at("gap").as_bool()) warn_(event_gap_warning);
+    const auto previous_cursor = std::exchange(log.cursor, operate::field(*page, "cursor"));
+    // While the cursor's file is gone and no newer one exists, each answer reports the same gap.
+    if (page->at("gap").as_bool() && log.cursor != previous_cursor) warn_(event_gap_warning);
+    if (const auto count = operate::field(*page, "damaged"); !count.empty() && count != "0") {
+      warn_(damaged_event_warning);
+    }
     for (const auto& record : page->at("events").as_array()) log.unread.push_back(record);
-    log.cursor = operate::field(*page, "cursor");
     log.is_at_end = page->at("at_end").as_bool();
   }
   return {};

@@ -48,9 +48,7 @@ void print_stored_event(const std::string& json_line, const config::events_comma
   boost::json::error_code ignored;
   const auto record = boost::json::parse(json_line, ignored);
   const auto time = text_member(record, "time");
-  if (time.empty()) {
-    return print_warning(events_program, "skipped a damaged line; a crash or a full disk can leave such a line");
-  }
+  if (time.empty()) return print_warning(events_program, damaged_event_warning);
   if (time >= options.since_time) {
     fmt::print("{}\n", options.writes_json ? escape_controls_in_json(json_line) : to_event_line(record));
   }

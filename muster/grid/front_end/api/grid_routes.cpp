@@ -169,16 +169,22 @@ void list_events(const call& asked) {
   const auto page = asked.replica.read_events(asked.parameter("cursor"), asked.parameter("since"));
   if (!page) return asked.refuse(page.error());
   json::array events;
+  std::size_t damaged_count = 0;
   for (const auto& line : page->lines) {
     json::error_code damage;  // a crash or a full disk can leave half a line
     auto record = json::parse(line, damage);
     const auto* time = record.find_pointer("/time", damage);
-    if (time != nullptr && time->is_string() && std::string_view{time->get_string()} >= asked.parameter("since")) {
+    if (time == nullptr || !time->is_string()) {
+      ++damaged_count;
+    } else if (std::string_view{time->get_string()} >= asked.parameter("since")) {
       events.push_back(std::move(record));
     }
   }
-  asked.answer(json::object{
-      {"events", std::move(events)}, {"cursor", page->cursor}, {"at_end", page->is_at_end}, {"gap", page->has_gap}});
+  asked.answer(json::object{{"events", std::move(events)},
+                            {"cursor", page->cursor},
+                            {"at_end", page->is_at_end},
+                            {"gap", page->has_gap},
+                            {"damaged", damaged_count}});
 }
 
 void list_sessions(const call& asked) {
