@@ -1,5 +1,8 @@
 // Fuzzes the proxies and Slice class instances in actor messages. Ice decodes them, within the limits that Muster sets
 // on their number, depth and memory.
+//
+// Run it with `-fork=1 -ignore_ooms=1`. For a proxy within a class instance, Ice 3.7.8 reserves room for as many
+// endpoints as the input claims. It never touches that memory, but libFuzzer would stop at the large allocation.
 
 #include <Ice/Ice.h>
 #include <MusterTest/parts.h>
@@ -27,16 +30,15 @@ using message::testing::decode_message;
 using message::testing::encode_message;
 
 void run(const std::uint8_t* data, std::size_t size) {
-  // It is never destroyed, because Ice's own static objects may be gone by then.
-  static const auto* const streams = new ice::message_streams{{}, std::make_shared<tests::event_recorder>()};
+  static const ice::message_streams streams{{}, std::make_shared<tests::event_recorder>()};
   const byte_view input{data, size};
-  if (const auto door = decode_message<MusterTest::Door>(input, /*system=*/nullptr, streams)) {
-    const auto again = decode_message<MusterTest::Door>(encode_message(*door), /*system=*/nullptr, streams);
+  if (const auto door = decode_message<MusterTest::Door>(input, /*system=*/nullptr, &streams)) {
+    const auto again = decode_message<MusterTest::Door>(encode_message(*door), /*system=*/nullptr, &streams);
     MUSTER_INVARIANT(again && again->name == door->name && again->others.size() == door->others.size(),
                      "a decoded message survives a round trip");
   }
-  (void)decode_message<MusterTest::House>(input, /*system=*/nullptr, streams);
-  (void)decode_message<std::shared_ptr<MusterTest::Kept>>(input, /*system=*/nullptr, streams);
+  (void)decode_message<MusterTest::House>(input, /*system=*/nullptr, &streams);
+  (void)decode_message<std::shared_ptr<MusterTest::Kept>>(input, /*system=*/nullptr, &streams);
 }
 
 const fuzz::target registered{"slice_value", run};
