@@ -1,8 +1,8 @@
 // Fuzzes the proxies and Slice class instances in actor messages. Ice decodes them, within the limits that Muster sets
 // on their number, depth and memory.
 //
-// Run it with `-fork=1 -ignore_ooms=1`. For a proxy within a class instance, Ice 3.7.8 reserves room for as many
-// endpoints as the input claims. It never touches that memory, but libFuzzer would stop at the large allocation.
+// Within a class instance, Ice 3.7.8 allocates memory for a forged length (see docs/reference/messages.md). So run this
+// target with `-fork=1 -ignore_ooms=1 -ignore_crashes=1`, and then replay the saved inputs to find other failures.
 
 #include <Ice/Ice.h>
 #include <MusterTest/parts.h>
