@@ -85,7 +85,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   [[nodiscard]] const std::string& path() const noexcept;
   /// The actor system that runs this actor.
   [[nodiscard]] actor_system& system() const;
-  /// The receptionist of that system. Throws `refused` if none is running. It is defined in receptionist.hpp.
+  /// The receptionist of this actor's system. Throws `refused` if none is running. To call this function, include
+  /// receptionist.hpp.
   [[nodiscard]] muster::receptionist::handle receptionist() const;
   [[nodiscard]] instant now() const;
   /// The deadline of the current request, which stays valid after a `co_await`. It is `instant_never` unless the
@@ -144,8 +145,8 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
 
   // The next five functions start work that a coroutine can await. They are defined in coroutine.hpp.
 
-  /// Sends a request that declares a `reply` type or has a `reply_to` member, which this function sets. The outcomes
-  /// are those of the `ask` with a callback, or the error that the handler has returned.
+  /// Sends a request that declares a `reply` type or has a `reply_to` member, which this function sets. The result is
+  /// the answer, the error that the handler returned, or one of the errors listed for the `ask` that takes a callback.
   template <typename Target, actor_kernel::askable Request>
   awaitable<actor_kernel::answer_type<Request>> ask(const actor_ref<Target>& target, Request request,
                                                     any_duration timeout = default_ask_timeout);
@@ -159,11 +160,11 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename Target, actor_kernel::one_way_message<typename Target::message_type> Message,
             deletion_reason Why = actor_kernel::no_reply>
   void ask(const Target&, const Message&, any_duration = {}) = delete;  // the message has no `reply` type
-  /// Starts a timer.
+  /// Starts a timer. Awaiting the result suspends the coroutine until `delay` has passed.
   awaitable<void> sleep(any_duration delay);
   /// Calls `function(args...)` on a thread for blocking work. `co_await` rethrows its exception. The call may outlive
-  /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into either. Like a
-  /// child, a running call delays the actor's end or restart.
+  /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into either. The
+  /// actor's stop or restart waits for a running call, as it does for a child.
   template <typename Function, typename... Args>
   awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> run_blocking(Function function, Args... args);
 

@@ -42,12 +42,12 @@ struct actor_address {
   friend std::ostream& operator<<(std::ostream& out, printing::streamed<actor_address> address);
 };
 
-/// For display: "shop/user/api#17".
+/// Formats an address for display, as in "shop/user/api#17".
 [[nodiscard]] std::string to_string(const actor_address& address);
 
 namespace actor_kernel {
 
-/// True for A-Z a-z 0-9 _ - . : @.
+/// True for the characters that a name may contain: A-Z a-z 0-9 _ - . : @.
 [[nodiscard]] bool is_name_letter(char c) noexcept;
 /// Checks the name of an actor, actor system or node: 1 to `length_max` characters that `is_name_letter` accepts. Fails
 /// with `invalid_argument` and a message that begins with `subject`.

@@ -18,13 +18,13 @@ class actor_meter {
 
   /// The metrics that the actor shares with the other actors of its key or kind, or null if it is not measured.
   [[nodiscard]] work_figures* shared() const noexcept { return shared_.load(std::memory_order_acquire); }
-  /// Has no effect if the actor is measured already.
+  /// Starts recording the actor's metrics in `figures`. Has no effect if the actor is already measured.
   void measure_as(work_figures& figures) noexcept {
     work_figures* none = nullptr;
     shared_.compare_exchange_strong(none, &figures);
   }
 
-  /// Call it before a message enters the actor's mailbox. `handle_left` must follow.
+  /// Call this before a message enters the actor's mailbox, and `handle_left` when the message leaves it.
   void handle_entering(envelope& item, const cell& owner) const {
     if (shared() != nullptr || item.trace) record_entry(item, owner);
   }

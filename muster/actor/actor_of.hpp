@@ -43,7 +43,7 @@ class actor_of : public actor_kernel::has_handlers {
   virtual ~actor_of() = default;
 
   virtual void on_start(context&) {}
-  /// Not called if `terminated` is among the message types.
+  /// Called when a watched actor has stopped. If `terminated` is one of the message types, `receive` is called instead.
   virtual void on_terminated(context& self, const terminated&) { self.template unhandled<terminated>(); }
   virtual void on_drained(context&) {}
   virtual void on_stop(context&) {}

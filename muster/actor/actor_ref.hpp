@@ -31,7 +31,7 @@ class any_ref {
   any_ref() noexcept = default;
 
   [[nodiscard]] explicit operator bool() const noexcept { return target_ != nullptr; }
-  /// "/user/api", or "(null)".
+  /// The actor's path, such as "/user/api", or "(null)" for a null ref.
   [[nodiscard]] const std::string& path() const noexcept;
   /// The actor's unique address; empty for a null ref.
   [[nodiscard]] actor_address address() const { return target_ ? target_->address() : actor_address{}; }
@@ -54,7 +54,7 @@ class any_ref {
   [[nodiscard]] std::size_t hash() const noexcept { return target_ ? target_->hash() : 0; }
   /// Prints the path, as fmt does.
   friend std::ostream& operator<<(std::ostream& out, printing::streamed<any_ref> ref);
-  /// For Boost's containers.
+  /// The hash function that Boost's containers use.
   friend std::size_t hash_value(const any_ref& ref) noexcept { return ref.hash(); }
 
  protected:

@@ -26,7 +26,7 @@ namespace muster {
 
 namespace actor_kernel {
 
-/// Completes an ask from outside any actor.
+/// Passes the result of an ask to a `std::future`, for a caller that is not an actor.
 template <typename Reply>
 struct future_answer {
   std::promise<result<Reply>> promise;
@@ -38,8 +38,8 @@ struct future_answer {
 struct actor_system_options {
   /// The executor, such as `os::actor_pool`. Required. Several systems may share one.
   std::shared_ptr<actor_executor> runs_on{};
-  /// Must outlive the system. One thread at a time writes to it. That thread holds no lock, so the log may block or
-  /// send messages to actors. The default writes warnings to standard error; null turns logging off.
+  /// The log, which must outlive the system. One thread at a time writes to it. That thread holds no lock, so the log
+  /// may block or send messages to actors. The default writes warnings to standard error; null turns logging off.
   event_log* log{&standard_error_log()};
   /// The identity of this process. The default is the system's name, with incarnation 0.
   actor_node node{};

@@ -24,9 +24,10 @@ class admission {
 
   // --- from any thread ---
 
-  /// Returns false if the request would probably expire in the mailbox. Otherwise `handle_left` must follow.
+  /// Counts a request that enters the mailbox; call `handle_left` when it leaves. Returns false, and counts nothing, if
+  /// the request would probably expire in the mailbox.
   [[nodiscard]] bool try_enter(request_record& request, const actor_executor& clock);
-  /// Counts a request again when it is requeued after decoding.
+  /// Adds a request to the backlog again, when it returns to the mailbox after decoding.
   void handle_decoded(const request_record& request) noexcept {
     if (request.expires()) backlog_.handle_entered();
   }
@@ -44,7 +45,7 @@ class admission {
   /// Called when a request has waited in the mailbox too long to be answered in time.
   void handle_missed(const request_record& request) noexcept;
 
-  /// The constructor or `on_start` has called `run_blocking`.
+  /// Records that the actor's constructor or `on_start` has called `run_blocking`.
   void handle_blocking_start();
   void handle_blocking_call(const work_context& work);
   [[nodiscard]] ask_origin origin_of_asks(const work_context& work);

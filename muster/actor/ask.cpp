@@ -8,7 +8,8 @@ namespace muster::actor_kernel {
 
 namespace {
 
-/// This error is not marked as safe to retry, because a retry would fail immediately in the same way.
+/// Returns the error for an ask in a stopped system. It is not marked as safe to retry, because a retry would fail in
+/// the same way.
 error stopped_system(const kernel_state& kernel) {
   return {errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel.name())};
 }
@@ -63,7 +64,7 @@ bool pending_ask::asks_key(std::string_view key_path, std::string_view request_n
          target_->path() == key_path;
 }
 
-/// Decodes the answer in the asker's turn, so that it keeps its place among the other messages of its sender.
+/// Decodes a remote answer in the asker's turn, so that the answer stays in order with its sender's other messages.
 class pending_ask::answer_signal final : public envelope {
  public:
   answer_signal(pending_ask& ask, std::unique_ptr<undecoded_message> message)
@@ -125,8 +126,8 @@ void pending_ask::handle_terminated(const endpoint_ptr&) {
 void pending_ask::release_holder() {
   if (is_stopped() || holders_.fetch_sub(1) > 1) return;
   if (target_stopped_.load()) return end_without_answer();
-  // The watch starts only now, because the target's stop cannot fail the ask while `reply_to` has a holder. This saves
-  // the watch for asks that are answered.
+  // Watch the target only now, because its stop cannot fail the ask while a copy of `reply_to` exists. An ask that is
+  // answered thus avoids the cost of a watch.
   if (!target_ || is_answer_queued_ || is_watching_.exchange(true)) return;
   target_->add_watcher(this);
   if (has_ended_.load()) target_->remove_watcher(this);
@@ -162,7 +163,8 @@ void pending_ask::handle_timer(std::uint64_t) {
 }
 
 void pending_ask::add_watcher(const endpoint_ptr& watcher) {
-  // `end` accesses these two flags in the opposite order, so at least one of the functions notifies the watcher.
+  // `end` sets `has_ended_` and then reads `is_watched_`. This function does the reverse, so in a race at least one of
+  // the two notifies the watcher.
   is_watched_ = true;
   if (has_ended_) watchers_.notify_ended(this);
   watchers_.add(watcher, *this);

@@ -65,7 +65,7 @@ class pending_ask : public endpoint, public short_lived {
     return target_ && target_->is_remote() && target_->node() == target_node;
   }
 
-  /// May be null.
+  /// The actor that was asked, or null if the request went to a null ref.
   [[nodiscard]] const endpoint* target() const noexcept { return target_.get(); }
 
   // These functions count the holders of `reply_to`, because any holder may still answer. The holders are the local
@@ -76,8 +76,8 @@ class pending_ask : public endpoint, public short_lived {
   void handle_unanswered(std::string_view asked_path) final;
   /// Called when a message that contains this ask's `reply_to` could not be delivered to `to`.
   void handle_undelivered(const actor_address& to, const error& cause, request_fate fate);
-  /// A ref points directly to this object only if `reply_to` has come back from another node. So this call means that
-  /// `reply_to` is being sent a second time.
+  /// Records that `reply_to` is being sent to another node again. The first send goes through the `reply_endpoint`
+  /// instead: a ref points directly to this object only after it has come back from another node.
   void handle_ref_sent() final { was_sent_again_ = true; }
   bool try_fail_ask(const error& cause) final {
     fail_with(cause);
@@ -124,7 +124,7 @@ class pending_ask : public endpoint, public short_lived {
   /// If true, an undelivered message that contains `reply_to` is not necessarily the original request.
   std::atomic<bool> was_sent_again_{false};
   std::atomic<bool> is_watched_{false};
-  mutable std::atomic<const std::string*> late_path_{nullptr};  ///< owned
+  mutable std::atomic<const std::string*> late_path_{nullptr};  ///< the path, built on first use; owned by this object
   watcher_set watchers_;
 };
 

@@ -48,9 +48,9 @@ class basic_promise;
 template <typename T>
 class [[nodiscard]] awaitable {
  public:
-  /// Internal.
+  /// Internal: wraps the state of work that has been started.
   explicit awaitable(std::shared_ptr<actor_kernel::typed_work_state<T>> state) noexcept : state_{std::move(state)} {}
-  /// Internal.
+  /// Internal: the state that all copies share.
   [[nodiscard]] const std::shared_ptr<actor_kernel::typed_work_state<T>>& state() const noexcept { return state_; }
 
   [[nodiscard]] result<T>& outcome() const {
@@ -65,7 +65,7 @@ class [[nodiscard]] awaitable {
     if constexpr (!std::is_void_v<T>) return *outcome();
   }
   [[nodiscard]] T* operator->() const { return std::addressof(**this); }
-  /// Throws `refused` if the work has succeeded.
+  /// The error with which the work failed. Throws `refused` if the work has succeeded.
   [[nodiscard]] const muster::error& error() const {
     if (outcome()) throw refused{{errc::invalid_argument, "error() was called on work that has succeeded"}};
     return outcome().error();

@@ -7,7 +7,8 @@ namespace muster::actor_kernel {
 
 duration wait_limit::of(const request_record& request, instant now) const noexcept {
   const duration left = request.time.deadline - now;
-  // The strict limit does not apply if the timeout is more than twice the longest one that was missed.
+  // Apply the lower limit of an overloaded queue, unless this request's timeout is more than twice the longest timeout
+  // that was missed.
   const bool is_strict = request.time.timeout() / 2 <= missed_timeout_.load(std::memory_order_relaxed);
   // Nested requests get a higher limit than new ones, because work that was already accepted waits for them.
   if (request.is_nested()) return is_strict ? left - left / 4 : left;
@@ -32,7 +33,8 @@ bool backlog::is_stale(const request_record& request, instant now) const noexcep
 void backlog::handle_missed(const request_record& request) noexcept {
   if (count_.load(std::memory_order_relaxed) == 0) return;
   if (!is_overloaded()) {
-    // The pace is measured anew, because one long stall may have caused the miss.
+    // A new overload begins, so reset the mean interval between handler starts. One long stall may have caused the
+    // missed deadline, rather than slow handlers.
     pace_.store(duration{0}, std::memory_order_relaxed);
     pace_samples_ = 0;
     last_begun_at_ = instant_never;

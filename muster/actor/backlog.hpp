@@ -36,7 +36,7 @@ class wait_limit {
 /// overload.
 class backlog {
  public:
-  // Any thread may call these five.
+  // Any thread may call the next five functions.
   [[nodiscard]] std::uint32_t count() const noexcept { return count_.load(std::memory_order_relaxed); }
   [[nodiscard]] bool is_overloaded() const noexcept { return limit_.is_overloaded(); }
   [[nodiscard]] bool refuses(const request_record& request, instant now) const noexcept;

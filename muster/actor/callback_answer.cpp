@@ -12,7 +12,7 @@ namespace {
 
 constexpr message_type callback_operation{"the callback of an ask", {}};
 
-/// Runs its function when it is destroyed, whether or not its actor has ever started.
+/// Holds a callback and runs it in the destructor, so that it runs even if the actor spawned for it never starts.
 class owed_callback {
  public:
   owed_callback(std::shared_ptr<kernel_state> kernel, task function) noexcept

@@ -15,7 +15,7 @@ class kernel_state;
 /// the function runs on this thread. If it throws, the exception is logged.
 void run_callback(const std::shared_ptr<kernel_state>& kernel, task function);
 
-/// Completes an ask from outside any actor with a callback.
+/// Passes the result of an ask to a callback, for a caller that is not an actor.
 template <typename OnReply>
 struct callback_answer {
   std::shared_ptr<kernel_state> kernel;

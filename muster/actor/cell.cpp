@@ -92,7 +92,8 @@ void cell::write(const event& entry) const { kernel_->write(entry); }
 
 bool cell::is_decoding_here() const noexcept {
   const void* const thread = decoding_thread_.load(std::memory_order_relaxed);
-  return thread != nullptr && thread == static_cast<const void*>(&running_actor);  // the address identifies a thread
+  // The address of a thread_local variable identifies its thread.
+  return thread != nullptr && thread == static_cast<const void*>(&running_actor);
 }
 
 actor_incarnation cell::running_here() noexcept {
@@ -206,7 +207,8 @@ void cell::run() noexcept {
       if ((on_drained_countdown_ != 0 && notify_drained()) || life_.stops_when_idle()) continue;
       // Touch no member after `try_go_idle` succeeds: a new turn on another thread may destroy the cell.
       if (mailbox_.try_go_idle()) return;
-      // After `life_driver::give_up`, the actor stops without waiting for its children.
+      // A closed mailbox here means that the shutdown has timed out (`life_driver::give_up`). Forget the children, so
+      // that the actor stops without waiting for them.
       if (mailbox_.closed()) instance_.children().clear();
       continue;
     }

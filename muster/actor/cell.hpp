@@ -58,11 +58,11 @@ class cell : public endpoint, public runnable {
     std::string path;
     actor_incarnation incarnation;
     spawn_options options;
-    std::string_view actor_type;                 ///< for the log
+    std::string_view actor_type;                 ///< the name of the actor's class, for the log
     std::shared_ptr<const lease> run_lease{};    ///< the actor stops when this expires; may be null
-    std::unique_ptr<tenure> rules{};             ///< may be null
+    std::unique_ptr<tenure> rules{};             ///< hooks for an actor that can move between nodes; may be null
     std::shared_ptr<handler_history> history{};  ///< shared by all entities of one kind; otherwise null
-    work_figures* figures{nullptr};              ///< see `actor_meter`
+    work_figures* figures{nullptr};              ///< the actor's metrics, or null; see `actor_meter`
   };
 
   ~cell() override;
@@ -86,7 +86,8 @@ class cell : public endpoint, public runnable {
   /// Queues a message that is already in an envelope. The cell takes ownership of `item` only if the outcome is
   /// `accepted`. It makes no dead letter, and runs no user code. Any thread may call this.
   [[nodiscard]] tell_outcome offer(envelope& item);
-  /// False if the actor has neither messages nor a turn. It may still have coroutines. Any thread may call this.
+  /// True if the actor has queued messages, or a turn that is running or scheduled. Suspended coroutines do not count.
+  /// Any thread may call this.
   [[nodiscard]] bool is_busy() const noexcept { return !mailbox_.is_idle(); }
 
   [[nodiscard]] life_driver& life() noexcept { return life_; }
@@ -142,8 +143,9 @@ class cell : public endpoint, public runnable {
 
   static constexpr std::uint32_t on_drained_messages_max = 1000;
 
-  // Implemented by `typed_cell` and called during a turn. Those without `noexcept` propagate exceptions from user code.
-  virtual void make_instance() = 0;  ///< also calls `on_start`
+  // `typed_cell` implements the following functions, which are called during a turn. Unless marked `noexcept`, they
+  // propagate exceptions from user code.
+  virtual void make_instance() = 0;  ///< constructs the user's object and calls its `on_start`
   virtual void call_on_stop() = 0;
   virtual void call_on_drained() = 0;
   virtual void call_on_terminated(terminated notice) = 0;

@@ -26,13 +26,13 @@ class cell_list {
   ~cell_list() { clear(); }
 
   [[nodiscard]] bool empty() const noexcept { return oldest_ == nullptr; }
-  /// Null if the list is empty.
+  /// The actor that was added last, or null if the list is empty.
   [[nodiscard]] cell* newest() const noexcept { return newest_; }
   [[nodiscard]] iterator begin() const noexcept { return {oldest_}; }
   [[nodiscard]] iterator end() const noexcept { return {}; }
 
   void push_back(cell& added) noexcept;
-  /// Does nothing if the cell is in no list. It must not be in another list.
+  /// Removes the cell from this list. Does nothing if the cell is in no list; it must not be in a different list.
   void erase(cell& removed) noexcept;
   void clear() noexcept;
 

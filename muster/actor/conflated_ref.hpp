@@ -34,9 +34,9 @@ class slot {
   std::atomic<M*> message_{nullptr};
 };
 
-/// Stands in the mailbox for the message in a slot. A local actor accepts the token if the actor's message type is M or
-/// a variant that contains M. A full slot has exactly one token. If the token is destroyed undelivered, it empties the
-/// slot, so that the next message gets a new token.
+/// A placeholder in the mailbox for the message that a slot holds. A local actor accepts the token if the actor's
+/// message type is M or a variant that contains M. A full slot has exactly one token. If the token is destroyed
+/// undelivered, it empties the slot, so that the next message gets a new token.
 template <typename M>
 class slot_token {
  public:

@@ -15,14 +15,14 @@
 namespace muster {
 namespace actor_kernel {
 
-/// See `actor_executor::clock_for_senders`.
+/// The current time from a fast, slightly imprecise clock; see `actor_executor::clock_for_senders`.
 [[nodiscard]] instant approximate_now(const cell& actor);
 awaitable<void> start_sleep(cell& owner, duration delay);
-/// Runs `call` in a child of the state's owner, and then signals that the work is done. Throws `refused` if the owner
-/// is stopping.
+/// Runs `call` in a new child of the actor that owns `state`, and notifies that actor when the call is done. Throws
+/// `refused` if the actor is stopping.
 void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call);
 
-/// Completes an ask of an actor.
+/// Passes the result of an ask to the `awaitable` of the actor that asked.
 template <typename Reply>
 struct awaited_answer {
   explicit awaited_answer(cell& owner)
@@ -30,8 +30,8 @@ struct awaited_answer {
     state->asked_at = approximate_now(owner);
   }
 
-  // Releases `state`. The ask lives as long as any copy of its `reply_to`, and must not keep the answer alive that
-  // long.
+  // Stores the answer and notifies the asker. `state` is moved out, because this object lives as long as any copy of
+  // `reply_to`, and must not keep the answer in memory that long.
   void operator()(result<Reply> answer) {
     state->outcome.emplace(std::move(answer));
     asker->signal(done_signal(std::move(state)));

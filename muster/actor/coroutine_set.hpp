@@ -41,12 +41,12 @@ class coroutine_set {
   coroutine_set(std::size_t size_max, work_context& context) noexcept : size_max_{size_max}, context_{context} {}
 
   [[nodiscard]] position add();
-  /// Called while the coroutine is destroyed.
+  /// Removes a coroutine from the set. The destructor of its promise calls this.
   void remove(position ended) noexcept;
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   [[nodiscard]] bool interleaves() const noexcept { return size_max_ > 1; }
-  /// The lowest depth of the asks that the coroutines make, or 0 if there is no coroutine.
+  /// The lowest nesting depth (`work_context::ask_depth`) among the coroutines, or 0 if there are none.
   [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
   /// True if all coroutines have stalled, as `stop_schedule` defines it.
   [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
@@ -67,8 +67,8 @@ class coroutine_set {
   [[nodiscard]] std::vector<std::uint64_t> drop_ended_instances();
 
   void wake(position waiter) { woken_.push_back(waiter); }
-  /// Keeps the first exception for `resume_woken`. If a coroutine threw it directly, compilers would disagree on who
-  /// destroys the frame.
+  /// Stores a coroutine's exception for `resume_woken` to rethrow, unless one is already stored. The coroutine must not
+  /// let the exception escape, because compilers disagree on who then destroys its frame.
   void handle_exception(std::exception_ptr exception) noexcept;
   /// Resumes the woken coroutines until `is_ending` returns true. Call it after each `operation` of the actor. If a
   /// coroutine fails, this sets `operation` to that coroutine's operation and rethrows the exception. The next call
@@ -77,8 +77,8 @@ class coroutine_set {
 
   /// Holds back envelopes until no coroutine is left, even if `coroutines_max` would allow more.
   void finish_first() noexcept { must_finish_ = true; }
-  /// True if new messages must wait. Coroutines of retired instances count only towards a doubled limit, so that they
-  /// seldom delay new requests.
+  /// True if new messages must wait. The current instance may have `size_max_` coroutines. Together with the retired
+  /// instances it may have twice as many, so that their old coroutines seldom delay new requests.
   [[nodiscard]] bool holds_back() const noexcept {
     return must_finish_ || entries_.size() - retired_count_ >= size_max_ || entries_.size() >= 2 * size_max_;
   }
@@ -86,7 +86,8 @@ class coroutine_set {
   [[nodiscard]] envelope*& next_link(envelope*& inbox) const noexcept {
     return holds_back() && last_held_ != nullptr ? last_held_->next : inbox;
   }
-  /// Call it with the envelope at `next_link`. If the result is false, take that envelope from the inbox.
+  /// Returns true if `next`, the envelope at `next_link`, must wait for the coroutines. Otherwise the caller must take
+  /// it from the inbox.
   [[nodiscard]] bool try_hold_back(envelope& next, const cell& owner) noexcept;
 
  private:

@@ -23,7 +23,7 @@ enum class dead_letter_reason : std::uint8_t {
   unhandled,     ///< the actor does not accept this type of message
   /// The message cannot go to another node: its type has no name, it cannot be serialised, or it is too large.
   unsendable,
-  /// The link to the actor's node was given up before that node had acknowledged the message.
+  /// The message was sent, but the link to the actor's node was abandoned before that node acknowledged it.
   may_have_arrived,
   expired,     ///< the request's deadline passed while it was queued
   overloaded,  ///< the request was refused because it would probably have expired
@@ -61,7 +61,7 @@ class dead_letters {
   };
   explicit dead_letters(options settings) : options_{std::move(settings)} {}
 
-  /// `cause` explains the reason in the log.
+  /// Counts and logs a dead letter, and reports it to the subscribers. `cause` adds details to the log event.
   void publish(const any_ref& to, const actor_kernel::message_type& type, dead_letter_reason reason,
                std::string_view cause = {});
 

@@ -93,12 +93,14 @@ class endpoint {
   [[nodiscard]] virtual endpoint_ptr mailbox_owner() { return nullptr; }
   /// False while a full queue may reject a message, or while a remote actor has a backlog of this node's messages.
   [[nodiscard]] virtual bool has_room() const { return true; }
-  /// True for a singleton or an entity: the endpoint stands for whichever actor runs for its key, and never stops.
+  /// True for a singleton or an entity. Such an endpoint represents whichever actor currently runs under its key, so it
+  /// never stops.
   [[nodiscard]] virtual bool stands_for_key() const noexcept { return false; }
   /// Records the outcome of an ask to this endpoint in the metrics. `failure` is null if the ask was answered.
   virtual void count_ask(const error* /*failure*/) const noexcept {}
 
-  /// The key or name under which a local actor, or else its nearest ancestor, is measured. It may be empty.
+  /// The key or name that labels the metrics of a local actor. An actor without metrics uses the label of its nearest
+  /// ancestor that has them. Empty if there is none.
   [[nodiscard]] virtual std::string_view measured_key() const noexcept { return {}; }
 
   /// True if the endpoint is known to have stopped.
@@ -123,7 +125,8 @@ class endpoint {
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }
-  /// Like `try_fail_ask`, for the `reply_to` of a `call` that no handler will see.
+  /// If this endpoint is the `reply_to` of a `call` that was rejected before its handler ran, fails that ask with an
+  /// error that is safe to retry.
   virtual void refuse_call(const error&) {}
 
   /// Creates the first pointer to a new endpoint. No other thread can see it yet, so this avoids an atomic increment.

@@ -10,11 +10,11 @@
 
 namespace muster::actor_kernel {
 
-/// An actor whose code holds a thread now.
+/// An actor whose code is currently running on a thread.
 struct running_handler {
   endpoint_ptr actor;          ///< always a `cell`
   std::string_view operation;  ///< the name of a message's type, or words such as "its start"; has static lifetime
-  duration running_for{0};     ///< a lower bound
+  duration running_for{0};     ///< the handler has run for at least this long
   bool is_shared{true};        ///< false on a blocking or dedicated thread; see `actor_threads`
 };
 

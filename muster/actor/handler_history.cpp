@@ -35,7 +35,7 @@ bool handler_history::refuses(const request_record& request, const message_type*
                               instant now) {
   int passes = 1;
   const entry known = entries_.with([&](std::vector<entry>& entries) {
-    // Starting an instance is useful only if its handler then gets a blocking thread in time too.
+    // If a request starts an instance and then runs a blocking handler, it waits for a blocking thread twice.
     const auto is_blocking_handler = [](const entry& each) { return each.type != nullptr && each.blocking_votes > 0; };
     if (type == nullptr && std::ranges::any_of(entries, is_blocking_handler)) passes = 2;
     return entry_of(entries, type);
@@ -52,8 +52,9 @@ bool handler_history::refuses(const request_record& request, const message_type*
   if (call_count == 0) calls_limit_.handle_empty();
   const duration calls_wait = known.wait_per_call.at(now) * call_count;
   if (calls_wait != duration{0} && calls_wait > calls_limit_.of(request, now + own_time)) return true;
-  const duration way_back = timeout / 32;
-  return has_waited_long(request, now) && own_time != duration{0} && own_time + way_back > request.time.deadline - now;
+  const duration reply_margin = timeout / 32;
+  return has_waited_long(request, now) && own_time != duration{0} &&
+         own_time + reply_margin > request.time.deadline - now;
 }
 
 void handler_history::handle_blocking(const message_type* type) {
@@ -65,10 +66,12 @@ void handler_history::handle_blocking(const message_type* type) {
 }
 
 void handler_history::handle_answered(const request_record& request, instant now) {
-  if (request.has_refused_call.load(std::memory_order_relaxed)) return;  // it ended early, so skip this sample
+  // Skip the sample: a rejected ask cut the handler short.
+  if (request.has_refused_call.load(std::memory_order_relaxed)) return;
   const bool is_late = now >= request.time.deadline;
-  // During an overload, refusals keep the waits at about a third of the timeout. A wait that is a little shorter by
-  // chance must not end that state, or all requests would be admitted until the callee refuses their calls.
+  // Use a lower threshold during an overload (hysteresis). Load shedding keeps the waits at about a third of the
+  // timeout, and one slightly shorter wait must not end the overload. Otherwise all requests would be admitted again,
+  // until the called actor rejects their nested asks.
   const duration nested_wait{request.nested_wait.load(std::memory_order_relaxed)};
   const bool has_queued =
       calls_limit_.is_overloaded() ? nested_wait > request.time.timeout() / 16 : have_calls_waited_long(request);

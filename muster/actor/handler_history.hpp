@@ -33,11 +33,12 @@ class handler_history {
     return now < judges_all_until_.load(std::memory_order_relaxed);
   }
 
-  /// A null `type` stands for the start of an instance, here and in `handle_blocking`.
+  /// Returns true if the request should be rejected. Here and in `handle_blocking`, a null `type` means the start of a
+  /// new instance of the actor, rather than a message handler.
   [[nodiscard]] bool refuses(const request_record& request, const message_type* type, const actor_executor& executor,
                              instant now);
 
-  /// A handler has called `run_blocking`.
+  /// Records that the handler for `type` has called `run_blocking`.
   void handle_blocking(const message_type* type);
   void handle_answered(const request_record& request, instant now);
   /// Called when a request has waited in its mailbox too long to be answered in time.

@@ -27,12 +27,12 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
  public:
   struct subject {
     const message_type& type;
-    work_figures* figures{nullptr};    ///< null if the run is only traced
+    work_figures* figures{nullptr};    ///< null if the run is traced but has no metrics
     instant queued_at{instant_never};  ///< unset if the message arrived before the actor was measured
     instant deadline{instant_never};
   };
 
-  /// Starts the run within the current trace. The hook `on_start` may replace that trace.
+  /// Starts timing the handler, as part of the current trace. The hook `on_start` may replace that trace.
   handler_run(cell& actor, const subject& work);
   handler_run(const handler_run&) = delete;
   handler_run& operator=(const handler_run&) = delete;
@@ -43,7 +43,7 @@ class handler_run final : public boost::intrusive_ref_counter<handler_run, boost
   void finish(request_outcome outcome) noexcept;
 
  private:
-  // Spans stay out of line, because the callers inline all else that each measured message needs.
+  // Tracing is rare, so these two functions are not inlined into the hot path that runs for every measured message.
   [[gnu::noinline]] void begin_span(const message_type& type, duration wait_time);
   [[gnu::noinline]] void end_span(request_outcome outcome, duration handler_time) noexcept;
   template <typename Hook>

@@ -55,7 +55,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   ~kernel_state() = default;
 
   [[nodiscard]] const std::string& name() const noexcept { return options_.name; }
-  /// The result is valid only until the system has stopped.
+  /// The actor system that owns this state. The reference is valid only until the system has stopped.
   [[nodiscard]] actor_system& owner() const noexcept { return *options_.owner; }
   [[nodiscard]] std::size_t batch_max() const noexcept { return options_.batch_max; }
   [[nodiscard]] actor_executor& executor() noexcept { return executor_; }
@@ -98,20 +98,23 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// The actor that is currently at that path, or null.
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
   [[nodiscard]] std::size_t actor_count() const;
-  /// Calls `visit` without a lock. While actors start and stop, it may miss some, or visit them twice.
+  /// Calls `visit` for each actor, without holding a lock. If actors start or stop meanwhile, some actors may be missed
+  /// or visited twice.
   void for_each_actor(const std::function<void(cell&)>& visit) const;
 
   // The following members are used by `settle`.
   /// The actors below /user that are busy or may have coroutines, oldest first.
   [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
-  /// While this is true, the requests of other nodes are refused, so that they go to another instance.
+  /// True while `settle` waits for open requests to finish. Requests from other nodes are then rejected, so that they
+  /// go to another instance.
   [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
   /// Returns the schedule of the shutdown in progress. If there is none, returns a schedule that starts now.
   [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> settlers{0};
-  std::atomic<std::size_t> owed_answers{0};  ///< see `remote_target::handle_ref_received`
+  std::atomic<std::size_t> owed_answers{0};  ///< the number of requests from other nodes that still await an answer
 
-  /// The default timeout is `options::shutdown_timeout`. It bounds only the wait of `settle`.
+  /// Starts the shutdown and returns immediately. `timeout` limits only the wait for open requests (`settle`), and
+  /// defaults to `options::shutdown_timeout`.
   void begin_shutdown(std::optional<duration> timeout = {});
   /// Sets a function that the first `begin_shutdown` calls. Set it before any other thread uses the system.
   void on_shutdown(std::function<void()> callback) { on_shutdown_ = std::move(callback); }
@@ -139,7 +142,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     // The keys point into the cells' paths. If several cells have the same path, all but one are superseded (see
     // `life_driver::is_superseded`).
     std::unordered_multimap<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
-    // These two hold only top-level actors.
+    // These two lists hold only top-level actors.
     cell_list user_actors;
     cell_list system_actors;
     std::map<observer_key, std::function<void()>> observers;

@@ -39,7 +39,7 @@ class log_relay final : public event_log, public runnable, public std::enable_sh
     std::function<void()> on_closed;
   };
 
-  /// Returns null if nothing is left to write.
+  /// Takes the next event to write, or returns null if there is none.
   [[nodiscard]] std::unique_ptr<event> pop_event();
   void write_to_log(const event& entry) const noexcept;
 

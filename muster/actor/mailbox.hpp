@@ -21,7 +21,7 @@ class envelope : public short_lived {
   envelope& operator=(const envelope&) = delete;
   virtual ~envelope() = default;
 
-  /// Runs on the actor's turn. Propagates the actor's exceptions.
+  /// Hands the content to the actor, during its turn. Propagates the actor's exceptions.
   virtual void deliver(cell& to) = 0;
   /// The message's type, or null for a signal. An undelivered signal is not a dead letter.
   [[nodiscard]] virtual const message_type* type() const noexcept { return nullptr; }
@@ -34,7 +34,7 @@ class envelope : public short_lived {
   /// True for a signal that is delivered even while the actor's coroutines hold back the envelopes before it.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
 
-  /// The receiver has stopped, and will not handle this message.
+  /// Called when the receiver has stopped and will not handle this message.
   virtual void handle_discarded(const cell& /*receiver*/) {}
 
   envelope* next{nullptr};
@@ -93,7 +93,7 @@ class mailbox {
            expected == closed_mark();
   }
   struct close_result {
-    envelope* waiting{nullptr};  ///< the oldest first
+    envelope* waiting{nullptr};  ///< the envelopes that were queued, oldest first
     bool reader_was_idle{false};
   };
   /// Refuses all later pushes. The first caller gets the queued envelopes. Any thread may call it.

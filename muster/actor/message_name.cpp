@@ -9,7 +9,8 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// Never destroyed, because actors may outlive static objects.
+/// The names that were passed to `keep_types_apart`. The set is never destroyed, because actors may outlive static
+/// objects.
 auto& names_of_differing_types() {
   static auto& names = *new guarded<std::set<std::string, std::less<>>>;
   return names;

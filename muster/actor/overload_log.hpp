@@ -26,7 +26,8 @@ class overload_log {
 
   explicit overload_log(kernel_state& kernel) noexcept : kernel_{kernel} {}
 
-  /// `kind` must be a literal.
+  /// Records a rejected message, and logs if it begins an overload. `kind` is not copied, so it must be a string
+  /// literal.
   void handle_refusal(std::string_view kind, std::string_view name, request_outcome reason);
 
  private:

@@ -156,7 +156,8 @@ struct promise_for<awaitable<T>> {
   using promise_type = step_promise<T>;
 };
 
-/// Other return types are left to the libraries that define them.
+/// True for the return types of an actor's coroutines: `void` and `awaitable`. Coroutines with other return types
+/// belong to other libraries.
 template <typename Return>
 concept coroutine_return = requires {
   typename promise_for<Return>::promise_type;
@@ -196,7 +197,8 @@ struct promise_without_context : promise_for<Return>::promise_type {
 
 }  // namespace muster::actor_kernel
 
-// Any other specialisation is more specific and wins, so this one does not affect a program's own coroutines.
+// The fallback for a coroutine without a context parameter. Any other specialisation is more specific and takes
+// precedence, so a program's own coroutines are not affected.
 template <muster::actor_kernel::coroutine_return Return, typename... Parameters>
 struct std::coroutine_traits<Return, Parameters...> {
   using promise_type = muster::actor_kernel::promise_without_context<Return>;

@@ -5,8 +5,8 @@
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/request_outcome.hpp"
 
-/// Tells the caller of a request that it will get no answer. These functions may run the caller's code, so hold no
-/// lock.
+/// Functions that notify the sender of a request that it will get no answer. They may run the sender's code, so do not
+/// call them while holding a lock.
 namespace muster::actor_kernel {
 
 /// The name of a message without the suffix that a `call` or its reply adds.
@@ -19,11 +19,11 @@ namespace muster::actor_kernel {
 /// Fails the request's ask, whether the asker is local or remote.
 void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate);
 
-/// Counts a message that no handler of this actor will see, and logs an overload.
+/// Counts a message that this actor has rejected, and logs if the rejection begins an overload.
 void record_refusal(cell& receiver, request_outcome reason);
 
-/// Makes a dead letter of a message for `to` that no handler will see. If it is a request, its ask fails and is safe to
-/// repeat.
+/// Turns an undeliverable message for `to` into a dead letter. If the message is a request, its ask fails with an error
+/// that is safe to retry.
 void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason);
 
 }  // namespace muster::actor_kernel

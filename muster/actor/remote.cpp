@@ -62,8 +62,8 @@ void remote_target::handle_ref_received() {
     decoding->reply_to_ = this;
   }
   if (owes_answer_.exchange(true, std::memory_order_relaxed)) return;
-  // Singletons and entities still accept requests during `settle`. Do not wait for those, or a steady stream of them
-  // would keep it from finishing.
+  // A graceful stop (`settle`) waits for all owed answers, except for requests that reach a singleton or an entity
+  // after the stop has begun. A steady stream of such requests would keep the stop from finishing.
   delays_stop_ = asked_path_.empty() || !kernel_->is_settling();
   if (delays_stop_) ++kernel_->owed_answers;
 }

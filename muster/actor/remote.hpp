@@ -27,9 +27,9 @@ class outbound_message {
   /// True if this message must not overtake any earlier message to the same node, not even a large one for another
   /// actor.
   [[nodiscard]] virtual bool is_barrier() const { return false; }
-  /// True if a queue has accepted the message before, so that a full mailbox must not refuse it.
+  /// True if the message was already accepted into another queue. A full mailbox must then accept it too.
   [[nodiscard]] virtual bool has_credit() const { return false; }
-  /// Null unless the message is the request of an ask.
+  /// The record of the ask, if the message is a request. Otherwise null.
   [[nodiscard]] virtual const actor_kernel::request_record* request() const { return nullptr; }
   /// The sender's trace, or null.
   [[nodiscard]] virtual const actor_kernel::shared_trace* trace() const { return actor_kernel::trace_here().get(); }
@@ -88,8 +88,8 @@ class remote_route {
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
   /// when those nodes no longer send or a timeout expires. `on_done` may run before this function returns.
   virtual void begin_leave(std::function<void()> on_done) { on_done(); }
-  /// Called after the user actors have stopped. Calls `on_done`, as `begin_leave` does, once their last messages have
-  /// arrived.
+  /// Waits until the last messages of the stopped user actors have reached their nodes, and then calls `on_done`,
+  /// possibly on another thread or before this function returns.
   virtual void finish_sending(std::function<void()> on_done) { on_done(); }
 };
 
@@ -101,9 +101,9 @@ inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
 /// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
-/// On the wire, `refused` is followed by the handler's `errc` (one byte), the error message, and the byte 1 if no
-/// handler has seen the request. Release 0.2.0 ignores all three, and 0.3.0 ignores the last. Since 0.8.0,
-/// `beyond_limit` is followed by an error message.
+/// Why a remote ask gets no answer. On the wire, `refused` is followed by the handler's `errc` (one byte), the error
+/// message, and the byte 1 if no handler has seen the request. Release 0.2.0 ignores all three, and 0.3.0 ignores the
+/// last. Since 0.8.0, `beyond_limit` is followed by an error message.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
 /// Tells a remote asker that this copy of its `reply_to` will not be answered. `cause` is not sent if the reason is

@@ -20,7 +20,7 @@ concept message_writer = requires(const M& message, byte_writer& out) {
 
 namespace actor_kernel {
 
-/// See `outbound_message::is_barrier`.
+/// True if messages of type M must not overtake earlier messages to the same node; see `outbound_message::is_barrier`.
 template <typename M>
 inline constexpr bool is_barrier_message = false;
 

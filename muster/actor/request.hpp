@@ -89,7 +89,8 @@ struct call {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'c'>::value;
   Request content;
   actor_ref<call_reply<Request>> reply_to;
-  request_time time{};  ///< for nodes of release 0.4.0, which have no `request_record`
+  /// The request's start and deadline, for nodes of release 0.4.0, which have no `request_record`.
+  request_time time{};
 };
 
 template <typename T>
@@ -119,7 +120,8 @@ struct calls_added<std::variant<Ms...>> : add_calls<std::variant<Ms...>, Ms...> 
 template <typename M>
 using with_calls = typename calls_added<M>::type;
 
-/// `select_acceptor` for an endpoint that passes messages on, and so cannot know whether the actor answers calls.
+/// Like `select_acceptor`, but also accepts the `call` of each request type. An endpoint that only forwards messages
+/// uses it, because it cannot know whether the final actor answers calls.
 template <typename M, typename Endpoint>
 [[nodiscard]] erased_acceptor select_acceptor_with_calls(const message_type& type) noexcept {
   const auto found = select_acceptor<M, Endpoint>(type);

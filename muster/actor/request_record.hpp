@@ -34,11 +34,11 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
       : ask{ask_number}, origin{std::move(asking_node)}, time{allowed_time}, depth{ask_depth} {}
 
   [[nodiscard]] bool expires() const noexcept { return time.deadline != instant_never; }
-  /// True if work that was already accepted waits for this request.
+  /// True if the request was sent on behalf of work that was already accepted, such as the handler of another request.
   [[nodiscard]] bool is_nested() const noexcept { return depth != 0; }
 
-  // The queue that holds the request may race with the caller. If `try_withdraw` wins, no handler will ever see the
-  // request.
+  // At its timeout, the asker calls `try_withdraw`, which may race with the queue's `try_take`. If `try_withdraw` wins,
+  // no handler will ever see the request.
 
   /// Call this when the request enters a local queue. The queue must call `try_take` before it passes the request on.
   void mark_waiting() noexcept { (void)try_change(stage::taken, stage::waiting); }
@@ -51,13 +51,14 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
   /// The nesting depth: 0 for new work. A handler's asks are one level deeper than the request that it handles.
   const std::uint8_t depth;
 
-  // Notes for the `handler_history` of the actor that handles the request.
+  // The following members collect data for the load shedding (`handler_history`) of the actor that handles the request.
   bool is_judged{false};
   bool has_blocked{false};
   const message_type* handled_type{nullptr};
   instant begun_at{instant_never};
-  std::atomic<duration::rep> nested_wait{0};     ///< the sum of the `call_reply::queued_time` of its handler's calls
-  std::atomic<std::uint32_t> open_calls_max{0};  ///< the peak of `handler_history::open_calls` at those calls
+  std::atomic<duration::rep> nested_wait{0};  ///< the total time that the handler's own asks spent queued
+  /// The highest `handler_history::open_calls` that any of the handler's asks saw when it was sent.
+  std::atomic<std::uint32_t> open_calls_max{0};
   std::atomic<bool> has_refused_call{false};
 
  private:
@@ -67,7 +68,7 @@ class request_record final : public boost::intrusive_ref_counter<request_record>
     withdrawn,
   };
 
-  /// Also succeeds if the stage is already `to`.
+  /// Changes the stage atomically from `from` to `to`. Returns true if that succeeds, or if the stage is already `to`.
   [[nodiscard]] bool try_change(stage from, stage to) noexcept {
     stage current = stage_.load(std::memory_order_acquire);
     return (current == from && stage_.compare_exchange_strong(current, to)) || current == to;

@@ -23,7 +23,8 @@ void when_room(cell& sender, std::function<bool()> has_room, duration timeout, s
 
 }  // namespace actor_kernel
 
-/// Blocks the calling thread until `target.has_room()`, or fails with `timed_out`. An actor uses `when_room`.
+/// Blocks the calling thread until `target.has_room()`, or fails with `timed_out`. Inside an actor, use `when_room`
+/// instead.
 template <bounded_target Target>
 [[nodiscard]] result<void> wait_for_room(const actor_system& system, const Target& target, any_duration timeout) {
   return actor_kernel::wait_for_room(

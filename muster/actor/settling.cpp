@@ -10,13 +10,15 @@
 namespace muster::actor_kernel {
 namespace {
 
-/// Each round follows a chain of messages for at least one hop.
+/// The most rounds that `settle` waits for. In each round, a chain of messages advances by at least one actor.
 constexpr int settling_rounds_max = 8;
-/// An actor may get a message just after a round has found it idle, so one idle round is not enough.
+/// How many rounds in a row must find no work. One is not enough, because an actor may get a message just after the
+/// round has found it idle.
 constexpr int idle_rounds_needed = 2;
 constexpr duration poll_interval = std::chrono::milliseconds{5};
 
-/// A *probe* is a round that does not wait for coroutines, and finds only the work that has not stalled.
+/// The events of the `settler` actor. A *probe* checks whether any coroutine is still making progress. Unlike a round,
+/// it does not wait for the coroutines.
 enum class settling_event : std::uint8_t { round_ended, probe_due, probe_ended, timeout };
 
 struct settling_step {
@@ -25,7 +27,8 @@ struct settling_step {
   bool has_found_work{false};
 };
 
-/// A round ends when the last reference to this object is released.
+/// One round of waiting in `settle`. Each piece of unfinished work holds a reference to this object, so its destructor
+/// marks the end of the round.
 struct settling_round {
   settling_round(actor_ref<settling_step> waiter, settling_event at_end) noexcept
       : waiter_{std::move(waiter)}, at_end_{at_end} {}
@@ -61,7 +64,7 @@ class probe_signal final : public envelope {
   probe_signal(std::shared_ptr<settling_round> probe, const stop_schedule& times) noexcept
       : probe_{std::move(probe)}, times_{times} {}
   void deliver(cell& to) override {
-    // Ignore coroutines of `on_start`: such a loop serves no caller, and may never end.
+    // Ignore the coroutines of `on_start`. They may be endless background loops, and no caller waits for them.
     if (!to.instance().has_open_coroutines() || to.life().cycle().stage == life_stage::loading) return;
     if (!to.instance().coroutines().has_stalled(times_, to.now())) probe_->has_found_work = true;
   }
@@ -133,13 +136,14 @@ class settler final : public actor<settling_step> {
     if (kernel.asks().hold_until_ended(round)) round->has_found_work = true;
     for (const auto& active : kernel.active_user_actors(placed_)) {
       if (active->is_busy()) round->has_found_work = true;
-      // The first signal overtakes, to find the running coroutines. The second queues behind the messages that they
-      // hold back.
+      // Send two signals. The first skips the queue, to find the coroutines that are running now. The second waits
+      // behind the queued messages, so that the round covers those too.
       for (const bool waits : {false, true}) active->signal(std::make_unique<round_signal>(round, waits));
     }
   }
 
-  /// A probe ends only when each busy actor has handled its queued messages.
+  /// Checks each active actor for coroutines that have not stalled. The probe ends only when each busy actor has
+  /// handled its queued messages.
   void begin_probe(context& self) const {
     const auto probe = std::make_shared<settling_round>(self.self(), settling_event::probe_ended);
     for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {

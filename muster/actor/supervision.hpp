@@ -25,8 +25,9 @@ struct supervision {
   duration window{std::chrono::minutes{1}};
   /// The delay before the new instance is created. Messages stay queued during this time.
   duration backoff{0};
-  bool is_unchosen{false};  ///< internal: true in a `spawn_options` whose `on_failure` was not given
-  /// Internal, for `offer`: the failed instance lives on until its other coroutines have ended.
+  bool is_unchosen{false};  ///< internal: true if the user left `spawn_options::on_failure` at its default
+  /// Internal, set by `offer`: after an exception, the failed instance is kept until its other coroutines have
+  /// finished.
   bool spares_coroutines{false};
 };
 

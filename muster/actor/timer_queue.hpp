@@ -20,7 +20,8 @@ class timer_queue final : public runnable, public std::enable_shared_from_this<t
 
   /// `target->handle_timer(key.number)` is called once, at `key.due` or soon after.
   void add(const timer_key& key, endpoint_ptr target);
-  /// Does nothing if the timer has already fired. Its target may then still get `handle_timer`, and must ignore it.
+  /// Cancels a timer. If the timer has already fired, its target may still get the `handle_timer` call, and must ignore
+  /// it.
   void cancel(const timer_key& key);
   /// Drops all timers and ignores new ones.
   void close();

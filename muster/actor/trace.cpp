@@ -9,7 +9,7 @@
 namespace muster {
 namespace {
 
-/// Each x stands for a hexadecimal digit in lower case.
+/// The format of a `traceparent` header. Each x stands for a lower-case hexadecimal digit.
 constexpr std::string_view traceparent_form = "xx-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx-xxxxxxxxxxxxxxxx-xx";
 
 bool has_form_of_traceparent(std::string_view text) {
@@ -18,7 +18,7 @@ bool has_form_of_traceparent(std::string_view text) {
   };
   const std::size_t size = traceparent_form.size();
   if (!std::ranges::equal(text.substr(0, size), traceparent_form, fits) || text.starts_with("ff")) return false;
-  // A later version may add fields.
+  // Allow extra fields at the end unless the version is 00, because later versions of the standard may add some.
   return text.size() == size || (!text.starts_with("00") && text[size] == '-');
 }
 
@@ -32,7 +32,8 @@ bool has_ids(const trace_context& context) {
   return context.span_id != 0 && (context.trace_id[0] != 0 || context.trace_id[1] != 0);
 }
 
-/// Keys follow level 2 of the standard, which allows all those of level 1.
+/// True for a valid entry of `tracestate`. Keys are checked against W3C Trace Context level 2, which also allows all
+/// keys of level 1.
 bool is_state_entry(std::string_view key, std::string_view value) {
   constexpr std::size_t part_bytes_max = 256;
   constexpr std::string_view key_characters = "abcdefghijklmnopqrstuvwxyz0123456789_-*/@";

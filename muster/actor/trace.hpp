@@ -23,7 +23,7 @@ struct trace_context {
   static constexpr std::size_t state_bytes_max = 512;
 
   std::array<std::uint64_t, 2> trace_id{};  ///< the high and the low half; not both 0
-  std::uint64_t span_id{0};                 ///< not 0
+  std::uint64_t span_id{0};                 ///< the parent span; must not be 0
   std::uint8_t flags{0};                    ///< bit 0: the trace is sampled
   std::string state{};                      ///< the header `tracestate`
 
@@ -47,7 +47,8 @@ struct shared_trace : boost::intrusive_ref_counter<shared_trace> {
 };
 using trace_ptr = boost::intrusive_ptr<const shared_trace>;
 
-/// Returns null if an id is 0. Cuts `state` to its limit, and drops it if it is malformed.
+/// Returns a shared copy of the context, or null if its trace id or span id is 0. Truncates `state` to its size limit,
+/// and drops a malformed `state`.
 [[nodiscard]] trace_ptr share(trace_context context);
 
 /// Returns the current trace: from the actor's `work_context` during a turn, and otherwise `trace_of_thread()`.
@@ -61,7 +62,8 @@ using trace_ptr = boost::intrusive_ptr<const shared_trace>;
 /// on any thread.
 struct thread_scope : boost::intrusive_ref_counter<thread_scope> {
   trace_ptr trace;
-  boost::intrusive_ptr<thread_scope> older;  ///< only the thread that has begun the scope uses it
+  /// The previous scope of the thread that began this one; only that thread uses the link.
+  boost::intrusive_ptr<thread_scope> older;
   std::atomic<bool> has_ended{false};
 };
 
@@ -75,7 +77,7 @@ class [[nodiscard]] trace_scope {
   /// With `std::nullopt`, or with an id that is 0, messages in this scope carry no trace.
   explicit trace_scope(std::optional<trace_context> context)
       : trace_scope{context ? actor_kernel::share(*std::move(context)) : nullptr} {}
-  /// Internal.
+  /// Internal: attaches a trace that is already reference-counted.
   explicit trace_scope(actor_kernel::trace_ptr trace) noexcept;
   trace_scope(const trace_scope&) = delete;
   trace_scope& operator=(const trace_scope&) = delete;

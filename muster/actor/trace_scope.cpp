@@ -31,7 +31,8 @@ class scope_list {
     return link != nullptr;
   }
 
-  /// Removes ended scopes from the whole list. On a busy server, they are rarely at its front.
+  /// Removes ended scopes from the whole list. Checking only the front is not enough, because on a busy server scopes
+  /// end out of order.
   void sweep() noexcept {
     additions_until_sweep_ = 1;
     for (scope_ptr* link = &newest_; skip_ended(*link); link = &(*link)->older) ++additions_until_sweep_;

@@ -55,8 +55,8 @@ void turn_watch::note_operation(const message_type& operation) noexcept {
 }
 
 void turn_watch::forget_actor() noexcept {
-  // No thread points to the actor any more. Wait for any reader that saw the pointer earlier: it holds the lock until
-  // it has its own reference.
+  // Take the lock once, to wait for any reader that loaded the raw pointer to the actor before it was cleared. Such a
+  // reader holds the lock until it has its own reference.
   if (this_watched_thread != nullptr) this_watched_thread->watch_.threads_.with([](const auto&) {});
 }
 

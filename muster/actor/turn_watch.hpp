@@ -35,11 +35,12 @@ class turn_watch {
     }
 
     turn_watch& watch_;
-    // Only the thread itself writes these.
+    // Only the watched thread writes the next three members.
     std::atomic<cell*> actor_{nullptr};
     std::atomic<const message_type*> operation_{nullptr};
     std::atomic<std::uint64_t> operation_count_{0};
-    // Under the watch's lock: what `check` has last seen, and since when.
+    // The operation count that `check` last saw, and since when it is unchanged. The watchdog's lock guards these
+    // members.
     std::uint64_t seen_count_{0};
     instant seen_since_{};
     bool is_slow_{false};
@@ -81,7 +82,7 @@ class turn_watch {
     instant since;
   };
 
-  /// Call it under the lock.
+  /// Returns the handler that the thread is running, if any. The caller must hold the lock of `threads_`.
   [[nodiscard]] static std::optional<running_handler> handler_of(const watched_thread& thread, instant now);
   void report_start(slow_turn turn, instant now);
 

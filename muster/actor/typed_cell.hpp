@@ -152,7 +152,7 @@ void slot_envelope<M, A>::deliver(cell& to) {
   if (const auto newest = token_.take()) static_cast<typed_cell<M>&>(to).receive(widen<M>(std::move(*newest)));
 }
 
-/// Throws `refused` if the system has stopped.
+/// Returns the actor system that runs the actor. Throws `refused` if that system has stopped.
 [[nodiscard]] actor_system& system_of(const cell& actor);
 
 template <typename M, typename A>
@@ -219,7 +219,8 @@ class function_actor final : public actor<M> {
   Function function_;
 };
 
-/// Unlike `std::is_constructible`, this allows a private destructor. An actor is destroyed through its base class.
+/// True if A can be constructed from these arguments. Unlike `std::is_constructible`, it allows a private destructor,
+/// because an actor is destroyed through its base class.
 template <typename A, typename... Args>
 concept made_from = requires {
   new A(std::declval<Args>()...);

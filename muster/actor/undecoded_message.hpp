@@ -10,7 +10,8 @@
 
 namespace muster::actor_kernel {
 
-/// A message from another node, as bytes. A codec is users' code and may be slow, so it runs in the receiver's turn.
+/// A message from another node that is still encoded. It is decoded in the receiver's turn, because a codec is user
+/// code and may be slow.
 ///
 /// `type()` has the message's name and lives as long as the process, but is not the `type_of` of any C++ type. The
 /// destructor runs no codec. It still releases a `reply_to` in the message, unless `decode_for` or `handle_passed_on`
@@ -21,7 +22,7 @@ class undecoded_message : public envelope {
   void deliver(cell& to) final;
 
   [[nodiscard]] virtual byte_view content() const noexcept = 0;
-  /// The node that has sent or forwarded it.
+  /// The node that sent or forwarded the message.
   [[nodiscard]] virtual const actor_node& sender() const noexcept = 0;
   /// Tells the sending node to record a dead letter too.
   virtual void report_undelivered() const {}
@@ -45,7 +46,7 @@ class decoding_scope {
   /// Returns the current scope's receiver if `address` is the same object (by identity) that the scope was given, and
   /// otherwise null. This saves the decoder a lookup of the actor.
   [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
-  /// When the message has reached this node, or `instant_never` if that is unknown.
+  /// When the message that is being decoded reached this node, or `instant_never` if that is unknown.
   [[nodiscard]] static instant arrival() noexcept;
   /// Records in the current scope, if there is one, why the content cannot be read.
   static void set_failure(std::string_view cause);

@@ -67,7 +67,8 @@ std::pair<std::size_t, Figures*> figure_table<Figures>::index::find(std::string_
 template <typename Figures>
 Figures& figure_table<Figures>::of(work_kind kind, std::string_view name) {
   index& by_name = indexes_.at(static_cast<std::size_t>(kind));
-  Figures* const others = by_name.others.load();  // read first: once it is set, the index is complete
+  // Read `others` before the lookup. Once it is set, no more names are added, so a failed lookup is final.
+  Figures* const others = by_name.others.load();
   if (Figures* const found = by_name.find(name).second) return *found;
   if (others != nullptr) return *others;
   return figures_.with([&](auto& by_kind) -> Figures& {

@@ -30,7 +30,7 @@ struct time_histogram {
 
   /// The counts are not cumulative. The last bucket has no upper bound.
   std::array<std::uint64_t, bucket_count> buckets{};
-  std::uint64_t sum_ns{0};  ///< 64 bits last for 584 years of waiting
+  std::uint64_t sum_ns{0};  ///< the sum of all durations; 64 bits hold 584 years
 };
 
 enum class work_kind : std::uint8_t { service, singleton, entities, run_blocking };
@@ -47,7 +47,7 @@ struct work_figures {
   /// Counts a message that was rejected before it reached a handler.
   void count(request_outcome outcome) noexcept { counters_.increment(static_cast<std::size_t>(outcome)); }
 
-  /// The argument is an index into `request_outcome_names`.
+  /// The number of messages with this outcome, which is an index into `request_outcome_names`.
   [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
   [[nodiscard]] time_histogram wait_time() const noexcept { return histogram_at(wait_index); }
   [[nodiscard]] time_histogram handler_time() const noexcept { return histogram_at(handler_index); }
@@ -70,17 +70,17 @@ struct work_figures {
   thread_counters<handler_index + histogram_size> counters_;
 };
 
-/// See docs/reference/actor-metrics.md#asks.
+/// How an ask ended, as a label of the asker's metrics; see docs/reference/actor-metrics.md#asks.
 enum class ask_outcome : std::uint8_t { answered, error, no_actor, refused, timed_out, unavailable };
 inline constexpr std::array<std::string_view, 6> ask_outcome_names{"answered", "error",     "no_actor",
                                                                    "refused",  "timed_out", "unavailable"};
-/// Never returns `no_actor`, which only a router can detect.
+/// Classifies the error of a failed ask for the metrics. Never returns `no_actor`, which only a router can detect.
 [[nodiscard]] ask_outcome outcome_of_ask(const error& cause) noexcept;
 
 /// Counts the outcomes of this node's asks of one service, singleton or kind of entities. Thread-safe.
 struct ask_figures {
   void count(ask_outcome outcome) noexcept { counters_.increment(static_cast<std::size_t>(outcome)); }
-  /// The argument is an index into `ask_outcome_names`.
+  /// The number of asks with this outcome, which is an index into `ask_outcome_names`.
   [[nodiscard]] std::uint64_t outcome_count(std::size_t outcome) const noexcept { return counters_.total(outcome); }
 
   work_kind kind{};
@@ -100,15 +100,17 @@ class figure_table {
   static constexpr std::size_t names_max = 200;
   static constexpr std::string_view other_names = "(other)";
 
-  /// The result lives as long as the table. Only a new name takes a lock.
+  /// Returns the metrics for this kind and name, which live as long as the table. Takes a lock only to create them for
+  /// a new name.
   [[nodiscard]] Figures& of(work_kind kind, std::string_view name);
-  /// Sorted by kind and name.
+  /// Returns all entries, sorted by kind and name.
   [[nodiscard]] std::vector<const Figures*> all() const;
 
  private:
   using figures_by_name = std::map<std::string, Figures, std::less<>>;
 
-  /// Finds the figures of one kind without the lock. It is a hash table with linear probing that never fills up.
+  /// A hash table that finds the metrics of one kind by name, without a lock. It uses linear probing, and is large
+  /// enough never to fill up.
   struct index {
     /// Returns the index and content of the slot with this name, or of the free slot at which probing stopped.
     [[nodiscard]] std::pair<std::size_t, Figures*> find(std::string_view name) const noexcept;

@@ -16,7 +16,8 @@ struct record {
   friend bool operator==(const record&, const record&) = default;
 };
 
-/// Describes a call to `port`. A core returns it as an effect, and the core's driver makes the call.
+/// A read or write of the arbiter's record. A state machine without I/O (a *core*) returns it as an effect, and its
+/// driver passes it to `port::call`.
 struct request {
   /// For a write, the expected version and the new value. For a read, nullopt.
   std::optional<record> replacement;

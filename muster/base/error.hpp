@@ -24,7 +24,7 @@ enum class errc {
   limit_exceeded,     ///< a limit of this process was reached; the message names it
   storage_full,       ///< the disk or the database's memory map is full; nothing was changed
   io_error,           ///< I/O failed; a failed database write leaves an unknown state, so the process must exit
-  corrupt,            ///< stored or received bytes are damaged
+  corrupt,            ///< stored or received bytes are malformed
   incompatible,       ///< the data or the peer uses a version, format or message type that does not match
   unsupported,        ///< this version of Muster recognises the feature but does not offer it
 };
@@ -60,9 +60,9 @@ struct error {
   }
 };
 
-/// True if this is the error of an `ask` or a `try_tell` whose message has provably reached no handler. So it is false
-/// after a timeout, and for an error that a handler has returned or passed on. The error code alone does not show
-/// whether a retry is safe.
+/// True if a failed `ask` or `try_tell` is safe to retry, because its message certainly reached no handler. False if a
+/// handler may have seen the message, as after most timeouts, and for an error that a handler returned or passed on.
+/// The error code alone does not show whether a retry is safe.
 [[nodiscard]] inline bool is_safe_to_repeat(const error& failure) noexcept { return failure.has_reached_no_handler; }
 
 }  // namespace muster

@@ -12,7 +12,7 @@ namespace muster {
 /// Boost.JSON.
 template <typename Value>
 [[nodiscard]] std::string serialize_json(const Value& value) {
-  return escape_controls_in_json(boost::json::serialize(value));  // tidy: allow, because all others come here
+  return escape_controls_in_json(boost::json::serialize(value));  // tidy: allow, because this is the one wrapper
 }
 
 }  // namespace muster

@@ -8,7 +8,7 @@ struct overloaded : Functions... {
   using Functions::operator()...;
 };
 
-// clang 14 cannot deduce the arguments of an aggregate.
+// This deduction guide is needed because clang 14 cannot deduce the template arguments of an aggregate.
 template <typename... Functions>
 overloaded(Functions...) -> overloaded<Functions...>;
 

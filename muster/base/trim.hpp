@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-// Formats differ in what counts as blank, so the caller lists the characters. Each result is a view into `text`.
+// These functions remove the characters in `blanks` from the ends of `text`, and return a view into it. The caller
+// lists the characters, because formats differ in what counts as white space.
 namespace muster {
 
 [[nodiscard]] constexpr std::string_view trim_front(std::string_view text, std::string_view blanks) noexcept {

@@ -23,13 +23,14 @@ std::string escape_unprintable(std::string_view text) {
   return out;
 }
 
-/// Returns an empty view for a relative reference, whose first segment has no colon (RFC 3986, section 4.2).
+/// Returns the URL's scheme. It is empty for a relative reference, whose first segment has no colon (RFC 3986, section
+/// 4.2).
 std::string_view scheme_of(std::string_view reference) {
   const auto end = reference.find_first_of(":/?");
   return end != std::string_view::npos && reference[end] == ':' ? reference.substr(0, end) : "";
 }
 
-/// The part of `base` that a relative reference keeps.
+/// Returns the part of `base` to put before a relative reference, to make it an absolute URL.
 std::string prefix_for(const url_parts& base, std::string_view reference) {
   std::string out = base.has_tls ? "https:" : "http:";
   if (reference.starts_with("//")) return out;
@@ -41,11 +42,11 @@ std::string prefix_for(const url_parts& base, std::string_view reference) {
   return out.append(path.empty() ? "/" : path);
 }
 
-/// `path` is empty or begins with a slash (RFC 3986, section 5.2.4).
+/// Resolves the `.` and `..` segments (RFC 3986, section 5.2.4). `path` must be empty or begin with a slash.
 std::string remove_dot_segments(std::string_view path) {
   std::string out;
   while (!path.empty()) {
-    const auto segment = path.substr(0, path.find('/', 1));  // with the slash before it
+    const auto segment = path.substr(0, path.find('/', 1));  // includes the leading slash
     path.remove_prefix(segment.size());
     if (segment == "/.." && !out.empty()) out.erase(out.rfind('/'));
     if (segment != "/." && segment != "/..") {

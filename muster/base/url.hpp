@@ -20,10 +20,10 @@ struct url_parts {
   std::string_view fragment;  ///< includes the leading `#`
 };
 
-/// Returns nullopt unless the text begins with `http://` or `https://`, in lower case.
+/// Splits a URL into its parts. Returns nullopt unless it begins with `http://` or `https://`, in lower case.
 [[nodiscard]] std::optional<url_parts> split_url(std::string_view text) noexcept;
 
-/// Views into the authority.
+/// The host and the port of a URL, as views into its text.
 struct authority_parts {
   std::string_view host;  ///< without the brackets of an IPv6 address
   bool has_brackets{};
@@ -45,13 +45,13 @@ struct parsed_target {
   [[nodiscard]] std::vector<std::string> values_of(std::string_view key) const;
 };
 
-/// Splits `/a/b?c=d&e=f`, and undoes the escapes. Returns nullopt if the first `/` is missing or an escape is
-/// malformed.
+/// Splits `/a/b?c=d&e=f` into path segments and query parameters, and percent-decodes them. Returns nullopt if the
+/// first `/` is missing or an escape is malformed.
 [[nodiscard]] std::optional<parsed_target> decode_target(std::string_view target);
 
 /// Percent-encodes arbitrary bytes for use as a path segment or a query parameter.
 [[nodiscard]] std::string percent_encode(std::string_view text);
-/// Returns nullopt unless two hexadecimal digits follow each `%`.
+/// Decodes `%NN` escapes. Returns nullopt unless two hexadecimal digits follow each `%`.
 [[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);
 
 }  // namespace muster

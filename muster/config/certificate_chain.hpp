@@ -17,7 +17,7 @@ inline constexpr int default_chain_length_max = 10;
   return parse_integer(value_of(properties, "IceSSL.VerifyDepthMax")).value_or(default_chain_length_max);
 }
 
-/// Gives IceSSL our default, unless the user has set a limit.
+/// Sets IceSSL.VerifyDepthMax to `default_chain_length_max`, unless the user has set it.
 inline void allow_long_chains(property_map& properties) {
   auto& limit = properties["IceSSL.VerifyDepthMax"];
   if (limit.empty()) limit = std::to_string(default_chain_length_max);

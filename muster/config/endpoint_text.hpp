@@ -41,7 +41,8 @@ struct proxy_text {
   std::vector<endpoint_text> endpoints;
 };
 
-/// Fails with `invalid_argument` and a message that names the invalid part and says what is allowed.
+/// Parses a stringified Ice proxy. Fails with `invalid_argument` and a message that names the invalid part and says
+/// what is allowed.
 [[nodiscard]] result<proxy_text> parse_proxy(std::string_view text);
 
 }  // namespace muster::config

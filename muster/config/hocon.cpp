@@ -360,7 +360,7 @@ result<property_map> read_hocon(std::string_view text, std::string_view source, 
                 bounds.text_bytes_max);
   }
   std::string with_line_feeds;
-  if (trim_back(text, "\r\n").find('\n') == std::string_view::npos) {  // its lines may end with CR
+  if (trim_back(text, "\r\n").find('\n') == std::string_view::npos) {  // without LFs, treat each CR as a line break
     std::ranges::replace_copy(text, std::back_inserter(with_line_feeds), '\r', '\n');
     text = with_line_feeds;
   }

@@ -15,13 +15,14 @@ struct ip_address {
   std::array<std::uint8_t, 16> octets{};
 
   [[nodiscard]] bool is_version_4() const noexcept;
-  /// Includes `0.0.0.0` and `::`, because a connection to them also ends at this machine.
+  /// True for a loopback address. Also true for `0.0.0.0` and `::`, because connections to them reach this machine too.
   [[nodiscard]] bool is_loopback() const noexcept;
 
   friend auto operator<=>(const ip_address&, const ip_address&) = default;
 };
 
-/// Ignores a zone such as `%eth0`. `localhost` is 127.0.0.1. Returns nothing for any other name.
+/// Parses an IPv4 or IPv6 address, ignoring a zone such as `%eth0`. Returns 127.0.0.1 for `localhost`, and nullopt for
+/// any other name.
 [[nodiscard]] std::optional<ip_address> parse_ip_address(std::string_view text);
 [[nodiscard]] std::string to_text(const ip_address& address);
 

@@ -95,8 +95,9 @@ template <typename T>
 concept extends_library_container =
     !is_library_class<T> && !std::same_as<container_base<T>, T> && is_library_class<container_base<T>>;
 
-/// The size of the library's container from which T derives. Two of Boost's containers inherit `size` from a smaller
-/// base of their own, so they are found by their injected class names.
+/// The `sizeof` of the standard or Boost container from which T derives. That base is normally the class that declares
+/// `size`. But two Boost containers inherit `size` from a smaller class, so they are detected by their injected class
+/// names.
 template <typename T>
 [[nodiscard]] consteval std::size_t library_base_bytes() {
   if constexpr (requires { typename T::small_vector; }) {
@@ -121,7 +122,8 @@ inline constexpr bool keeps_own_order =
 template <template <typename...> typename List, typename First, typename... Others>
 std::bool_constant<(keeps_own_order<Others> || ...)> further_index_keeps_order(const List<First, Others...>*);
 
-/// A `boost::multi_index_container` is sent in the order of its first index, so it would lose the order of another.
+/// True for a `boost::multi_index_container` with an additional sequenced or random-access index. Items are sent in the
+/// order of the first index, so the order of that other index would be lost.
 template <typename T>
 concept has_second_order =
     decltype(further_index_keeps_order(static_cast<const typename T::index_specifier_type_list*>(nullptr)))::value;
@@ -138,7 +140,8 @@ template <fillable_container T>
   } else if constexpr (plain_aggregate<T>) {
     return containers_detail::has_members_beside_container<T>(std::make_index_sequence<member_count<T>>{});
   } else {
-    // The items of a JSON value are JSON values. Iterating over it yields neither its scalar nor its keys.
+    // Detect JSON values, whose items have their own type. Iterating over one yields neither its scalar value nor its
+    // keys, so those would be lost.
     return std::same_as<typename T::value_type, T>;
   }
 }

@@ -57,8 +57,8 @@ class enumerators {
     return __PRETTY_FUNCTION__;
   }
 
-  // The casts below may exceed the range of an enum without a fixed underlying type. The results are only printed.
-  // From clang 20 on such a cast is no constant expression, so 0 stands in for it.
+  // The casts below may exceed the range of an enum without a fixed underlying type. The results are only printed. From
+  // clang 20 on such a cast is not a constant expression, so 0 is used instead.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #ifdef __clang__
@@ -79,7 +79,7 @@ class enumerators {
   }
 #pragma GCC diagnostic pop
 
-  /// "(scope::color)7" is a number, "scope::color::red" a name.
+  /// True if the compiler printed an enumerator, as in "scope::color::red", and not a cast such as "(scope::color)7".
   static constexpr bool is_name(std::string_view text) {
     const auto cast_end = text.rfind(')');
     if (cast_end == text.npos || cast_end + 1 == text.size()) return true;

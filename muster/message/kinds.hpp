@@ -73,7 +73,7 @@ concept slice_class = requires {
 template <typename T>
 [[nodiscard]] consteval bool is_plain_slice();
 
-/// Numbers have at most 64 bits on the wire.
+/// Returns `numeric`, or `lossy` if T is wider than the 64 bits that a number can have on the wire.
 template <typename T>
 [[nodiscard]] consteval kind unless_too_wide(kind numeric) {
   return sizeof(T) > sizeof(std::uint64_t) ? kind::lossy : numeric;
@@ -194,19 +194,21 @@ enum class support : std::uint8_t {
   full,
 };
 
-/// The support for a T that the receiver reads into an existing object, such as a member of an aggregate. `Parents` are
-/// the types that enclose T. If T is among them, it contains itself, as a tree does, and the recursion stops.
+/// How well T can be serialised if the receiver reads it into an existing object, such as a member of an aggregate.
+/// `Parents` are the types that enclose T. If T is among them, it contains itself, as a tree does, and the recursion
+/// stops.
 template <typename T, typename... Parents>
 [[nodiscard]] consteval support support_in_place();
 
-/// The support for a T that the receiver constructs, such as a whole message or an item of a vector.
+/// How well T can be serialised if the receiver must construct it, as for a whole message or an item of a vector.
 template <typename T, typename... Parents>
 [[nodiscard]] consteval support support_of() {
   return std::min(support_in_place<T, Parents...>(),
                   needs_initialiser<T> && !has_codec<T> ? support::lossy : support::full);
 }
 
-/// An item must take at least one byte, so that a reader can reject an item count that exceeds the input's size.
+/// How well T can be serialised as an item of a container. An item must take at least one byte, so that a reader can
+/// reject an item count that exceeds the input's size.
 template <typename T, typename... Parents>
 [[nodiscard]] consteval support support_of_item() {
   return bytes_min<encoding::message, T>() == 0 ? support::none : support_of<T, Parents...>();
@@ -229,7 +231,7 @@ template <typename T, typename... Parents>
     } else if constexpr (value_kind == kind::duration) {
       return std::is_arithmetic_v<typename T::rep> ? support::full : support::none;
     } else if constexpr (value_kind == kind::time_point) {
-      // A steady clock's origin has no meaning on another machine.
+      // Reject the time points of a steady clock, because its origin has no meaning on another machine.
       return !T::clock::is_steady && std::is_arithmetic_v<typename T::rep> ? support::full : support::none;
     } else if constexpr (value_kind == kind::optional || value_kind == kind::strong) {
       return support_of<typename T::value_type, T, Parents...>();

@@ -34,7 +34,7 @@ class reader {
   reader(const reader&) = delete;
   reader& operator=(const reader&) = delete;
 
-  /// Fails for a byte that is neither 0 nor 1.
+  /// Reads a bool. Fails if the byte is neither 0 nor 1.
   [[nodiscard]] bool boolean() noexcept;
   [[nodiscard]] std::uint8_t u8() noexcept;
   [[nodiscard]] std::uint16_t u16() noexcept;

@@ -56,7 +56,8 @@ constexpr void check_members() {
   (std::make_index_sequence<member_count<T>>{});
 }
 
-/// For a variant, one named alternative is enough. The others may be local, such as the asker's timer messages.
+/// True if the reply type has a `message_name`. For a variant, one named alternative is enough, because the others may
+/// be local messages, such as the asker's timers.
 template <typename Reply>
 inline constexpr bool has_named_answer = named_message<Reply>;
 template <typename... Alternatives>

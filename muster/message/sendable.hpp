@@ -64,7 +64,8 @@ struct written_by_codec<actor_kernel::call_reply<Request>>
     : std::conditional<std::is_void_v<typename Request::reply>, std::tuple<>,
                        std::tuple<decltype(actor_kernel::call_reply<Request>::value)>> {};
 
-/// A concept stops at the first false term, so the members of a type without a name are not examined.
+/// True if T has a `message_name` and can be serialised. A concept short-circuits, so the members of an unnamed type
+/// are not examined.
 template <typename T>
 concept named_and_serialisable = named_message<T> && is_serialisable<T>();
 

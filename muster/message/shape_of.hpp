@@ -9,7 +9,8 @@
 #include "muster/cluster/shape.hpp"
 #include "muster/message/kinds.hpp"
 
-/// Describes types as shapes (cluster/shape.hpp). Types with the same encoding have the same shape.
+/// Builds the *shape* of a type: a text that describes its encoding (cluster/shape.hpp). Types with the same encoding
+/// have the same shape.
 namespace muster::message {
 
 struct shape_writer {

@@ -34,7 +34,7 @@ template <typename M>
 template <typename M>
 void make_decodable() noexcept;
 
-// The causes of failures are formatted out of line, so that each message type adds little code.
+// These functions format error messages. They are not inline, so that each message type adds little code.
 void reject_enumerator(reader& from, std::string_view type, std::int64_t value, bool is_in_scanned_range);
 void reject_number(reader& from, std::string_view what, std::int64_t value);
 [[nodiscard]] std::string needs_codec(std::string_view type);
@@ -173,7 +173,8 @@ void read_items(reader& from, T& value, const AddItem& add_item) {
     at.advance();
     add_item();
   }
-  // A set or a map drops duplicate keys, and a bounded container may drop what does not fit.
+  // Check that every item was stored: a set or map drops duplicate keys, and a bounded container drops what does not
+  // fit.
   if (static_cast<std::size_t>(value.size()) != count) {
     from.set_failed("a container has duplicate keys or too many items");
   }
@@ -192,8 +193,8 @@ void read_into_sequence(reader& from, T& value) {
   }
 }
 
-/// A comparator's state is not sent. The items come in the sender's order, so a key that does not belong at the end
-/// shows that the receiver's comparator differs.
+/// Fails if the receiver's comparator sorts differently from the sender's, which is possible because its state is not
+/// sent. The items arrive in the sender's order, so each new key must belong at the end.
 template <typename T>
 void check_order(reader& from, const T& value, const typename T::key_type& next) {
   if constexpr (has_stateful_comparator<T>) {

@@ -15,7 +15,7 @@ namespace muster::message {
 inline constexpr std::uint8_t content_version = 1;
 /// The first byte of a message that could not be encoded. The cause follows as a string.
 inline constexpr std::uint8_t failed_content = 0;
-/// A longer cause of a failure is truncated.
+/// The maximum length of the text that explains an encoding or decoding failure. A longer text is truncated.
 inline constexpr std::size_t cause_bytes_max = 512;
 /// The deepest nesting of length-prefixed blocks that can be written or read.
 inline constexpr std::size_t nesting_max = 100;

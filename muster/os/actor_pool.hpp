@@ -45,8 +45,8 @@ class actor_pool final : public actor_executor {
     duration slow_turn{std::chrono::seconds{1}};
   };
 
-  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, if `blocking_threads` is 0, if
-  /// `spin` is negative or longer than a second, or if `slow_turn` is not above 0.
+  /// Creates a pool and starts its threads. Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds
+  /// 1024, if `blocking_threads` is 0, if `spin` is negative or longer than a second, or if `slow_turn` is not above 0.
   [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options settings);
   ~actor_pool() override;
 
@@ -68,9 +68,10 @@ class actor_pool final : public actor_executor {
   void notify() override;
 
   [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
-  /// See `options::slow_turn`.
+  /// Changes the time after which a handler is logged as slow; see `options::slow_turn`.
   void set_slow_turn(any_duration limit) noexcept;
-  /// From the first call on, the pool's idle threads also wait for sockets. Fails like `socket_poller::make`.
+  /// Returns the pool's socket poller. After the first call, idle threads also wait for sockets. Fails like
+  /// `socket_poller::make`.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
  private:

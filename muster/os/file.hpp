@@ -35,7 +35,7 @@ class file_descriptor {
   ~file_descriptor();
 
   [[nodiscard]] int get() const noexcept { return fd_; }
-  /// The caller owns the result.
+  /// Gives up ownership and returns the descriptor, which the caller must close.
   [[nodiscard]] int release() noexcept { return std::exchange(fd_, -1); }
   explicit operator bool() const noexcept { return fd_ >= 0; }
 

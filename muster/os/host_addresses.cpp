@@ -24,7 +24,8 @@ std::string numeric_host_of(const sockaddr* address) {
   return ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0 ? text.data() : "";
 }
 
-/// Decides by the interface's name, not by its type, because a machine's real address may be on a bridge too.
+/// True for a network interface of local containers or virtual machines. It checks the name, not the type, because the
+/// machine's real address may be on a bridge too.
 bool is_container_interface(std::string_view name) {
   constexpr std::array prefixes{"docker", "podman", "cni", "virbr", "lxcbr", "lxdbr", "veth"};
   const bool is_docker_network = name.starts_with("br-") && name.size() == std::string_view{"br-0123456789ab"}.size();

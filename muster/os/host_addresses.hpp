@@ -28,7 +28,8 @@ struct local_network {
 /// Whether the host is a name that suggests a real network: neither an IP address nor a variant of `localhost`.
 [[nodiscard]] bool is_network_name(const std::string& host);
 
-/// Returns a warning if all `addresses` of the name are on loopback. Debian maps a machine's own name to 127.0.1.1.
+/// Returns a warning if `name` resolves only to loopback addresses. This is common on Debian, which maps the machine's
+/// own name to 127.0.1.1.
 [[nodiscard]] std::optional<std::string> loopback_warning(std::string_view name,
                                                           const std::vector<std::string>& addresses);
 

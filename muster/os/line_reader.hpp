@@ -35,13 +35,14 @@ class line_reader {
   [[nodiscard]] static result<std::unique_ptr<line_reader>> start(options settings);
   line_reader(const line_reader&) = delete;
   line_reader& operator=(const line_reader&) = delete;
-  /// No callback runs after this returns.
+  /// Stops the reader's thread. No callback runs after the destructor returns.
   ~line_reader();
 
  private:
   line_reader(options settings, file_descriptor stop_fd);
   void run();
-  /// Returns false if the reader is stopping.
+  /// Waits until the consumer can take another line, and passes the line to it. Returns false if the reader is
+  /// stopping.
   [[nodiscard]] bool deliver(std::string text, bool is_too_long);
 
   /// Counts the lines that the consumer still holds. Each permit co-owns this struct, because a line may outlive the

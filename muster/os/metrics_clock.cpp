@@ -17,7 +17,8 @@ struct processor_time_source {
 
 thread_local constinit extrapolated_clock<processor_time_source> this_threads_clock;
 
-/// Linux chooses another source if the counter changes its rate, or stops while the processor sleeps.
+/// True if Linux uses the CPU's cycle counter as its clock source. It does not if the counter changes its rate, or
+/// stops while the CPU sleeps.
 bool is_cycle_counter_reliable() {
   std::string source;
   std::ifstream{"/sys/devices/system/clocksource/clocksource0/current_clocksource"} >> source;

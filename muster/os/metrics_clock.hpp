@@ -33,7 +33,8 @@ class extrapolated_clock {
   [[gnu::noinline]] instant set_anchor(const Source& source, std::uint64_t cycles) noexcept {
     constexpr std::uint64_t reading_cycles_max = 1000;
     const instant time = source.now();
-    // If the thread was preempted between reading the counter and the clock, the pair is too inexact for an anchor.
+    // Discard this calibration sample if it took too long, for example because the thread was preempted between reading
+    // the counter and the clock.
     if (source.cycles() - cycles > reading_cycles_max) return time;
     const double share = static_cast<double>(cycles_max) / static_cast<double>(cycles - anchor_cycles_);
     const auto measured = std::chrono::duration_cast<duration>((time - anchor_time_) * share);

@@ -46,8 +46,7 @@ void own_threads::work(thread_state& state) noexcept {
     if (state.scheduled == nullptr) return;
     runnable& turn = *std::exchange(state.scheduled, nullptr);
     lock.unlock();
-    // `turn_chain::run` may return another runnable for its caller to schedule, but never after a runnable with its own
-    // thread, so the result is always null here.
+    // The result can be ignored: a turn on a dedicated thread never has a successor for the caller to schedule.
     // `user_slot` is the kind of thread that may run user code.
     int chain_length = 0;
     static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, chain_length));

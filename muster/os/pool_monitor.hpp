@@ -29,7 +29,7 @@ class pool_monitor {
   /// Joins the thread. Alarms that are not yet due never run.
   void stop();
 
-  /// See `actor_executor::wake_at`.
+  /// Schedules `turn` to run at `deadline`; see `actor_executor::wake_at`.
   void wake_at(instant deadline, std::shared_ptr<runnable> turn);
   /// Makes the thread call `turn_threads::check_threads` soon.
   void request_check();

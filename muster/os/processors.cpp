@@ -11,7 +11,8 @@
 namespace muster::os {
 namespace {
 
-/// cgroup v2 has "QUOTA PERIOD" or "max PERIOD" in one file. cgroup v1 has two files, and -1 for no quota.
+/// Reads one cgroup's CPU quota, rounded up to whole CPUs. cgroup v2 has "QUOTA PERIOD" or "max PERIOD" in one file.
+/// cgroup v1 has two files, and uses -1 for no quota.
 std::optional<std::size_t> quota_of_group(const std::filesystem::path& group) {
   std::int64_t quota = 0;
   std::int64_t period = 0;

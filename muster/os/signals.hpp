@@ -14,7 +14,7 @@ namespace muster::os {
 void block_signals(std::initializer_list<int> signals) noexcept;
 
 /// Lets writes to closed sockets and pipes fail with EPIPE, and writes beyond a file size limit with EFBIG, instead of
-/// ending the process.
+/// killing the process.
 void ignore_write_signals() noexcept;
 
 /// A thread that waits for signals and calls a function for each one received. The function is not a signal handler, so

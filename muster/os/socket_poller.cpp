@@ -55,7 +55,7 @@ bool socket_poller::when_readable(int socket, task callback) {
 void socket_poller::forget(int socket) {
   std::unique_lock lock{mutex_};
   const auto entry = callbacks_.extract(socket);
-  lock.unlock();  // the callback's destructor may call this object
+  lock.unlock();  // unlock first, because the callback's destructor may call this poller
   if (entry) ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, socket, nullptr);
 }
 

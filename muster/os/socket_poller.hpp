@@ -25,11 +25,11 @@ class socket_poller {
   /// Runs `callback` once, as a system turn, when the socket has input or has failed. The callback must not block, and
   /// may find nothing to read. Returns false if the kernel cannot watch another socket.
   [[nodiscard]] bool when_readable(int socket, task callback);
-  /// Call this before closing the socket. A callback that is already queued still runs.
+  /// Stops watching the socket. Call this before closing it. A callback that is already queued still runs.
   void forget(int socket);
 
   struct events {
-    turn_queue turns{};  ///< each must be run, and then deletes itself
+    turn_queue turns{};  ///< the callbacks of the ready sockets; the caller must run each, which then deletes itself
     bool was_interrupted{false};
 
     [[nodiscard]] bool empty() const noexcept { return turns.empty() && !was_interrupted; }

@@ -11,7 +11,7 @@ namespace {
 thread_local bool unblocks_for_children = false;
 
 void unblock_signals_after_fork() noexcept {
-  // The flag is cleared, because from here on the child's own code chooses its mask.
+  // Clear the flag in the child, so that any signal mask that the child sets later is passed on to its own children.
   if (!std::exchange(unblocks_for_children, false)) return;
   sigset_t no_signals;
   sigemptyset(&no_signals);

@@ -2,10 +2,11 @@
 
 namespace muster::os {
 
-/// From now on, a program that this thread starts begins without blocked signals. The thread's own mask stays.
+/// Makes the child processes that this thread starts from now on begin with no signals blocked. The thread's own signal
+/// mask does not change.
 ///
-/// This covers `fork` everywhere, and the functions of wrapped_calls.cpp in code that is linked with Muster's options.
-/// The reasons are in docs/internals/adr/0029-signals-are-unblocked-where-a-program-starts.md.
+/// This covers every `fork`. It covers the functions in wrapped_calls.cpp only in code that is linked with Muster's
+/// linker options. See docs/internals/adr/0029-signals-are-unblocked-where-a-program-starts.md.
 void unblock_signals_in_started_programs() noexcept;
 
 /// Whether this thread has called `unblock_signals_in_started_programs`.

@@ -27,7 +27,7 @@ namespace muster::os {
 /// `turn_tasks_max`), then the `at_turn_end` hook. If the hook commits to a database, all changes that arrive during
 /// one commit share the next one (group commit). A change that finds the strand idle is not delayed.
 ///
-/// Functions must not throw (the process would end). A function that blocks delays all others. For example, the
+/// Functions must not throw (the process would abort). A function that blocks delays all others. For example, the
 /// functions on the strand of a registry replica must wait for nothing but the database.
 class strand final : public executor {
  public:
@@ -90,7 +90,7 @@ class strand final : public executor {
 
   [[nodiscard]] bool is_current_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
   [[nodiscard]] instant now() const noexcept override { return os::now(); }
-  /// Thread-safe.
+  /// Returns the statistics of the queue, the timers and the turns. Thread-safe.
   [[nodiscard]] usage current_usage() const;
 
  private:

@@ -48,7 +48,8 @@ class thread_parker {
           syscall(SYS_futex, &is_released_, FUTEX_WAIT_PRIVATE, 0, timeout ? &futex_timeout : nullptr, nullptr, 0);
       if (status == 0 || !timeout) continue;
       if (errno == ETIMEDOUT) return;
-      left = std::max(*timeout - (now() - start), duration{0});  // a profiler's signals must not prolong the sleep
+      // After an interruption, such as a profiler's signal, sleep only for the remaining time.
+      left = std::max(*timeout - (now() - start), duration{0});
     }
   }
 

@@ -36,7 +36,7 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
     // The runnable may be destroyed during this call.
     next->run();
     next = current_chain.successor;
-    // A turn that schedules itself wants the queued turns to go first.
+    // A turn that reschedules itself is yielding to the queued turns, so end the chain.
     length = next == current_chain.running ? length_max : length + 1;
     // `can_run_inline` is true only for system turns, which may run on any kind of thread.
   } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->can_run_inline()));
@@ -58,7 +58,7 @@ bool turn_chain::is_on_sender_thread(const void* pool) noexcept {
 
 bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
   if (current_chain.pool != pool || current_chain.successor != nullptr) return false;
-  // A turn that schedules itself is about to end, like a brief one.
+  // Accept a successor only if the current turn will end soon: it is brief, or it is rescheduling itself.
   if (!current_chain.is_brief && current_chain.running != &turn) return false;
   if (current_chain.is_on_sender ? !turn.can_run_inline() : needs_separate_thread(turn)) return false;
   current_chain.successor = &turn;

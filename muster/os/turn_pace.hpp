@@ -9,7 +9,7 @@
 
 namespace muster::os {
 
-/// Tells whether a pool's turns follow each other faster than a thread can wake up.
+/// Detects whether a pool's turns follow each other faster than a sleeping thread could wake up.
 class turn_pace {
  public:
   /// The minimum number of turns for a measurement.

@@ -66,7 +66,8 @@ class turn_schedule {
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
-  /// Counts turns that have run as followers (see `turn_threads`), and so did not pass through `start_turn`.
+  /// Counts turns that a thread ran directly after its previous turn, without `start_turn` (*followers* in
+  /// `turn_threads`).
   void count_followers(std::uint64_t count) noexcept { shared_.started += count; }
   void finish_turn(slot turn_slot) noexcept;
   /// Frees the shared slot of a running turn. When that turn ends, pass `slot::lent` to `finish_turn`.

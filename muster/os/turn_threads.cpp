@@ -32,10 +32,11 @@ constexpr int quick_checks = 20;
 constexpr std::size_t checks_without_new_turn_max = 10;
 /// The maximum number of threads that one check inspects.
 constexpr std::size_t checked_threads_max = 32;
-/// The length of a nap, to which Linux adds a slack of 50 microseconds. If an actor sends a message amid rapid turns
-/// and then blocks, the receiver waits this long.
+/// How long an idle thread sleeps before it looks for work by itself (a *nap*). Linux adds 50 microseconds of timer
+/// slack. If an actor in a busy pool sends a message and then blocks, the receiver may wait this long.
 constexpr duration nap_length{std::chrono::microseconds{50}};
-/// After running this many followers in a row, a thread polls the sockets and updates the count of turns.
+/// The most turns that a thread runs in a row without going through the queue (*followers*). It then polls the sockets
+/// and updates the count of turns.
 constexpr std::uint64_t followers_max = 31;
 
 /// Takes the schedule's lock, and spins briefly before it blocks. The lock is held for far less time than a thread
@@ -101,8 +102,9 @@ void turn_threads::execute(runnable& turn, urgency turn_urgency) {
   const bool may_follow = self != nullptr && self->keeps_followers_of == this && turn.turns() == turn_kind::plain &&
                           allows_followers_ && self->follower == nullptr;
   if (may_follow) {
-    // The lookout clears `allows_followers_` and then reads `follower`. This thread sets `follower` and then reads
-    // `allows_followers_`. So at least one of the two sees the other's write.
+    // Keep the turn, to run it next on this thread. This races with `park`, which clears `allows_followers_` and then
+    // reads `follower`. This thread sets `follower` and then reads `allows_followers_`, so at least one of the two sees
+    // the other's write.
     self->follower = &turn;
     if (allows_followers_ || self->follower.exchange(nullptr) == nullptr) return;
   }
@@ -128,7 +130,8 @@ void turn_threads::enqueue(runnable& turn, urgency turn_urgency) {
     if (is_in_shared_slot) queue_follower(*this_worker());
     schedule_.push(turn);
     update_allows_followers();
-    // Only a thread of the pool can take the turn itself when it has finished sending.
+    // Delay a streamed turn only if the sender is a pool thread, which can run that turn itself when it has finished
+    // sending.
     const bool is_streamed = turn_urgency == urgency::streamed && is_in_shared_slot;
     has_stream_ = has_stream_ || is_streamed;
     if (is_napping_ && (is_streamed || turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
@@ -201,7 +204,8 @@ void turn_threads::work() noexcept {
   while (true) {
     runnable* const turn = schedule_.start_turn(self.current_slot);
     if (turn == nullptr) {
-      // The successor that this thread has queued may wait for a slot that a blocked turn holds.
+      // A turn that this thread has just queued may need a slot that a blocked turn holds. Only the monitor can free
+      // that slot.
       if (schedule_.has_waiting_turns()) wake_monitor_if_needed();
       if (sleep(self, lock)) continue;
       break;
@@ -215,7 +219,8 @@ void turn_threads::work() noexcept {
     if (blocking_since) blocking_pace_.handle_started(*blocking_since);
     successor = run(self, *turn, chain_length, lock);
     if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
-    // If no idle thread polls the sockets, poll them between turns. Otherwise a busy node would miss probes.
+    // If no idle thread polls the sockets, poll them between turns. Otherwise a busy node would not answer the failure
+    // detector's probes.
     if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
     schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
     if (std::exchange(self.lent_while_computing, false)) --lending_.computing_lenders;
@@ -230,7 +235,7 @@ void turn_threads::work() noexcept {
   this_worker() = nullptr;
   std::erase(workers_, &self);
   schedule_.remove_thread();
-  if (is_stopping_ && poller_) poller_->interrupt();  // the next thread may have to exit too
+  if (is_stopping_ && poller_) poller_->interrupt();  // wake the next polling thread, so that it exits too
 }
 
 runnable* turn_threads::run(worker& self, runnable& first, int& chain_length, std::unique_lock<std::mutex>& lock) {
@@ -272,7 +277,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
 
 bool turn_threads::should_nap() {
   const bool is_streaming = std::exchange(has_stream_, false) && schedule_.running_shared() != 0;
-  // A napping thread does not read the sockets, so another thread must.
+  // Nap only if another thread polls the sockets, because a napping thread does not.
   if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
   return is_streaming || pace_.judge_rapid(schedule_.started_shared(), schedule_.running_shared(), now());
 }
@@ -284,7 +289,8 @@ bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::o
   self.parker.spin(spin_);
   self.parker.sleep(timeout);
   lock.lock();
-  // This thread may have been the lookout, so queue all followers. Otherwise they could be stuck behind long turns.
+  // Busy threads may each have kept a turn to run next (a *follower*), relying on this thread to wake up soon. Move
+  // those turns to the queue, so that they are not stuck behind long turns.
   allows_followers_ = false;
   for (worker* const other : workers_) queue_follower(*other);
   wake_monitor_if_needed();
@@ -388,7 +394,8 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     });
     if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
     if (!match->is_blocked) {
-      // This turn is computing. The more such turns have already lent their slots, the longer it keeps its own.
+      // This turn is using the CPU, not blocked, so wait longer before lending its slot. The wait grows with the number
+      // of such turns that have already lent theirs.
       if (lending_.checks_without_new_turn < checks_without_new_turn_max * (1 + lending_.computing_lenders)) continue;
       lending_.checks_without_new_turn = 0;
       candidate->lent_while_computing = true;

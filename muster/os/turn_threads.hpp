@@ -64,19 +64,21 @@ class turn_threads {
 
   enum class urgency : std::uint8_t {
     normal,
-    may_gather,  ///< the turn may wait for the end of a nap, even if no thread is busy
+    may_gather,  ///< the turn may wait briefly for a napping thread, so that a burst of turns is handled together
     streamed,    ///< the calling thread sends messages in rapid succession, and will probably send more
   };
   void execute(runnable& turn, urgency turn_urgency = urgency::normal);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Returns the time at which the monitor must call this function again. `wake_monitor` may ask for an earlier call.
+  /// Starts missing threads, and lends the slots of long turns. Returns when the monitor must call this function again;
+  /// `wake_monitor` may request an earlier call.
   [[nodiscard]] instant check_threads();
-  /// See `actor_executor::blocking_delay`.
+  /// Estimates the time until a new blocking turn would finish; see `actor_executor::blocking_delay`.
   [[nodiscard]] duration blocking_delay();
   /// The pool's metrics, except those that `turn_watch` collects.
   [[nodiscard]] actor_kernel::executor_figures figures();
-  /// Makes the poller at the first call. From then on idle threads wait in it, instead of on their parkers.
+  /// Returns the socket poller, which the first call creates. From then on, idle threads wait in the poller instead of
+  /// on their `thread_parker`.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
  private:
@@ -87,7 +89,8 @@ class turn_threads {
     std::uint64_t turn_count{0};
     std::uint64_t turns_at_last_check{0};
     bool lent_while_computing{false};  // the current turn lent its slot although this thread was not blocked
-    const turn_threads* keeps_followers_of{nullptr};  // set during a turn in a shared slot
+    // The owner of this worker while it runs a turn in a shared slot; otherwise null.
+    const turn_threads* keeps_followers_of{nullptr};
     std::atomic<runnable*> follower{nullptr};
     worker* next_idle{nullptr};
     thread_parker parker{};
@@ -126,7 +129,8 @@ class turn_threads {
   bool poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
   [[nodiscard]] const thread_parker* release_idle_thread();
-  /// Call this after each change of the schedule. It wakes the monitor if needed. The caller must call the result.
+  /// Call this after each change of the schedule. It wakes the monitor if needed, and returns a function that wakes an
+  /// idle thread. The caller must invoke that function.
   [[nodiscard]] wake_up on_schedule_changed();
   void wake_monitor_if_needed();
   /// Returns false if the operating system refuses another thread.

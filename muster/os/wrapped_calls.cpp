@@ -30,7 +30,7 @@ int real_system(const char* command) asm("__real_system");
 FILE* real_popen(const char* command, const char* mode) asm("__real_popen");
 int real_pclose(FILE* stream) asm("__real_pclose");
 
-// These are weak, so that a program may have its own wrappers.
+// The wrappers are weak symbols, so that a program can define its own.
 [[gnu::weak]] spawn_function wrapped_posix_spawn asm("__wrap_posix_spawn");
 [[gnu::weak]] spawn_function wrapped_posix_spawnp asm("__wrap_posix_spawnp");
 [[gnu::weak]] int wrapped_system(const char* command) asm("__wrap_system");
@@ -58,14 +58,14 @@ int spawn_unblocked(spawn_function& spawn, pid_t* child, const char* file, const
   return spawn(child, file, actions, &attributes, arguments, environment);
 }
 
-/// Returns 0 or an `errno` value, as `posix_spawn` does.
+/// Starts `sh -c COMMAND`. Returns 0 or an `errno` value, as `posix_spawn` does.
 int spawn_shell(pid_t& child, const char* command, const posix_spawn_file_actions_t* actions) {
   const std::array<const char*, 5> arguments{"sh", "-c", "--", command, nullptr};
   return spawn_unblocked(real_posix_spawn, &child, "/bin/sh", actions, /*given=*/nullptr,
                          const_cast<char* const*>(arguments.data()), environ);
 }
 
-/// Returns the status as `waitpid` gives it, or -1.
+/// Waits for the child to exit. Returns its status from `waitpid`, or -1.
 int wait_for_status(pid_t child) {
   int status = 0;
   while (::waitpid(child, &status, 0) < 0) {
@@ -80,11 +80,11 @@ struct command_streams {
   static constexpr pid_t owned_by_c_library = 0;
 
   std::mutex mutex;
-  std::map<int, pid_t> shells;  ///< by the stream's file descriptor
+  std::map<int, pid_t> shells;  ///< the shell's process id, by the stream's file descriptor
 };
 
 command_streams& open_streams() {
-  // It is never destroyed, because a static object may close its stream during `exit`.
+  // The table is never destroyed, because a static object may close its stream during `exit`.
   static auto* const streams = new command_streams;
   return *streams;
 }
@@ -140,8 +140,8 @@ int wrapped_posix_spawnp(pid_t* child, const char* file, const posix_spawn_file_
   return spawn_unblocked(real_posix_spawnp, child, file, actions, attributes, arguments, environment);
 }
 
-// The C library's `system` also makes the whole process ignore SIGINT and SIGQUIT while it waits. This one does not: if
-// calls of both overlapped, each would restore what the other has set, and the signals could stay ignored.
+// Unlike the C library's `system`, this wrapper does not ignore SIGINT and SIGQUIT while it waits. If calls of the two
+// overlapped, each would restore the signal actions that the other had set, and the signals could stay ignored forever.
 int wrapped_system(const char* command) {
   if (command == nullptr || !unblocks_signals_in_started_programs()) return real_system(command);
   pid_t shell = 0;
@@ -162,7 +162,7 @@ FILE* wrapped_popen(const char* command, const char* mode) {
 
 int wrapped_pclose(FILE* stream) {
   const int own_end = ::fileno(stream);
-  // The stream stays open for a while after its entry is gone, and no command may inherit it then.
+  // Set close-on-exec, so that no new command inherits the stream between the removal of its entry and its closing.
   ::fcntl(own_end, F_SETFD, FD_CLOEXEC);
   auto& streams = open_streams();
   std::unique_lock lock{streams.mutex};

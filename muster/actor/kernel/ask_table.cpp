@@ -52,7 +52,8 @@ guarded<ask_table::shard>& ask_table::shard_of(std::uint64_t number) const noexc
 }
 
 std::uint64_t ask_table::next_number(const cell* asker) noexcept {
-  // The high bits of an actor's hash spread well, even if the actors' numbers are a multiple of `shard_count` apart.
+  // Choose the shard by the high bits of the actor's hash. They are evenly distributed even if the actors' numbers are
+  // multiples of `shard_count` apart.
   const std::uint64_t wanted = asker != nullptr ? asker->hash() / (SIZE_MAX / shard_count + 1) : 0;
   const std::uint64_t first = kernel_.next_unique_number(/*count=*/shard_count);
   return first + (wanted - first) % shard_count;
@@ -85,7 +86,8 @@ void ask_table::set_alarm(shard& locked, const timer_key& key) {
   if (locked.alarm_key != no_alarm) kernel_.timers().add(key, new alarm{*this});
 }
 
-// Each timeout gets its own alarm, even if it is due already, so that it keeps its place among the other timers.
+// Handles one timeout per call. The next timeout gets a new alarm even if it is already due, so that timeouts and other
+// timers fire in the order of their times.
 void ask_table::handle_alarm(std::uint64_t number) {
   ask_ptr expired;
   shard_of(number).with([&](shard& locked) {

@@ -34,7 +34,7 @@ class ask_table {
   /// Removes all asks and returns them, oldest first.
   [[nodiscard]] std::vector<ask_ptr> close();
 
-  /// Null if the ask has ended.
+  /// Returns the open ask with this number, or null if it has ended.
   [[nodiscard]] ask_ptr find(std::uint64_t number) const;
   /// The open asks that match, oldest first. `matches` runs under a lock.
   [[nodiscard]] std::vector<ask_ptr> find_all(const std::function<bool(const pending_ask&)>& matches) const;

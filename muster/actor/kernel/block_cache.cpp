@@ -19,24 +19,24 @@ block_cache::block_cache() noexcept {
 
 block_cache::~block_cache() {
   this_threads_cache = nullptr;
-  for (const shelf& kept : shelves_) {
+  for (const free_list& kept : free_lists_) {
     for (void* const block : std::span{kept.blocks}.first(kept.count)) ::operator delete(block);
   }
 }
 
-inline block_cache::shelf* block_cache::shelf_for(std::size_t bytes) noexcept {
+inline block_cache::free_list* block_cache::free_list_for(std::size_t bytes) noexcept {
   block_cache* const cache = this_threads_cache;
   const std::size_t index = bytes / sizeof(void*);
-  return cache != nullptr && index < cache->shelves_.size() ? &cache->shelves_[index] : nullptr;
+  return cache != nullptr && index < cache->free_lists_.size() ? &cache->free_lists_[index] : nullptr;
 }
 
 void* block_cache::allocate(std::size_t bytes) {
-  shelf* const kept = shelf_for(bytes);
+  free_list* const kept = free_list_for(bytes);
   return kept != nullptr && kept->count != 0 ? kept->blocks[--kept->count] : ::operator new(bytes);
 }
 
 void block_cache::deallocate(void* block, std::size_t bytes) noexcept {
-  shelf* const kept = shelf_for(bytes);
+  free_list* const kept = free_list_for(bytes);
   if (kept == nullptr || kept->count == kept->blocks.size()) return ::operator delete(block);
   kept->blocks[kept->count++] = block;
 }

@@ -21,14 +21,14 @@ class block_cache {
   static void deallocate(void* block, std::size_t bytes) noexcept;
 
  private:
-  struct shelf {
+  struct free_list {
     std::size_t count{0};
     std::array<void*, 7> blocks{};
   };
   /// Returns the free list for this size, or null if this thread has no cache or the size is too large.
-  [[nodiscard]] static shelf* shelf_for(std::size_t bytes) noexcept;
+  [[nodiscard]] static free_list* free_list_for(std::size_t bytes) noexcept;
 
-  std::array<shelf, 64> shelves_{};
+  std::array<free_list, 64> free_lists_{};
 };
 
 /// A base for classes whose objects come from the `block_cache`.

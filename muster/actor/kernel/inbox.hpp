@@ -30,8 +30,8 @@ class inbox {
   void release(const coroutine_set* coroutines) noexcept;
   [[nodiscard]] std::vector<std::unique_ptr<envelope>> take_held() noexcept { return std::move(held_); }
 
-  /// Closes the mailbox, unless it or the inbox has an envelope that `outlives_instance`. Returns whether it has
-  /// closed.
+  /// Closes the mailbox and returns true, unless the mailbox or the inbox holds a message for a later instance
+  /// (`outlives_instance`).
   [[nodiscard]] bool try_close(mailbox& source) noexcept;
   /// Closes the mailbox, and moves all envelopes to the held list; see `take_held`.
   void close(mailbox& source);

@@ -71,7 +71,8 @@ class instance {
   [[nodiscard]] coroutine_set& coroutines() {
     return used_coroutines() != nullptr ? *used_coroutines() : make_coroutines();
   }
-  /// Null until `coroutines` is used. Other threads may only compare it with null.
+  /// The coroutine set, or null until `coroutines` is first called. Other threads may only compare the pointer with
+  /// null.
   [[nodiscard]] coroutine_set* used_coroutines() const noexcept { return coroutines_.load(std::memory_order_acquire); }
   [[nodiscard]] bool has_open_coroutines() const noexcept;
 

@@ -21,7 +21,8 @@ enum class life_stage : std::uint8_t {
   stopping,  ///< waiting for the children to stop
 };
 
-/// How urgently others have asked the actor to stop. Only a renewal lowers it.
+/// How urgently the actor has been asked to stop. The urgency only rises, until a new instance replaces the stopped one
+/// (`life_event::renew`).
 enum class stop_order : std::uint8_t { none, drained, without_waiting, now };
 
 /// How the last instance ended. This affects whether another instance may start.
@@ -76,7 +77,7 @@ struct life_cycle {
   [[nodiscard]] constexpr bool takes_messages() const noexcept {
     return stage == life_stage::loading || stage == life_stage::running;
   }
-  /// Whether answers and coroutines may still run.
+  /// True if the actor's coroutines and the callbacks of its asks may still run.
   [[nodiscard]] constexpr bool is_alive() const noexcept {
     return stage >= life_stage::loading && stage != life_stage::stopping;
   }

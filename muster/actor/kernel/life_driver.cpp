@@ -62,7 +62,7 @@ bool life_driver::has_lost_lease() const { return lease_ && lease_->has_expired(
 // --- orders to stop ---
 
 void life_driver::order_stop(stop_order order) {
-  // `now` needs the signal too, because that wakes an idle actor.
+  // Queue a signal even for `now`, because the flag alone would not wake an idle actor.
   if (order == stop_order::now) must_stop_now_.store(true, std::memory_order_relaxed);
   const lane taken = order == stop_order::without_waiting ? lane::overtakes : lane::in_order;
   owner_.signal(make_signal(taken, [order](cell& actor) { actor.life().handle_order(order); }));
@@ -81,7 +81,7 @@ void life_driver::give_up() {
     owner_.intake().handle_left(*item);
     owner_.intake().reject_leftover(*item);
   }
-  // A turn that is running or scheduled notices the closed mailbox after its current message.
+  // Wake an idle actor so that it stops. A busy actor notices the closed mailbox after its current message.
   if (was_idle) owner_.executor().execute(owner_);
 }
 
@@ -164,7 +164,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
       current.has_open_coroutines()) {
     if (!restarts) cycle_ = cycle_.after(stop_order::drained);
     current.retire();
-    make_way(life_event::retire);
+    prepare_next_instance(life_event::retire);
     return true;
   }
   if (!restarts) {
@@ -172,7 +172,7 @@ bool life_driver::handle_failure(const message_type& operation, std::string_view
     return false;
   }
   current.end();
-  make_way(rules.backoff > duration{0} ? life_event::back_off : life_event::restart);
+  prepare_next_instance(rules.backoff > duration{0} ? life_event::back_off : life_event::restart);
   return false;
 }
 
@@ -244,7 +244,7 @@ void life_driver::start() noexcept {
   if (cycle_.is_alive()) owner_.inbox_.release(current.used_coroutines());
 }
 
-void life_driver::make_way(life_event event) noexcept {
+void life_driver::prepare_next_instance(life_event event) noexcept {
   owner_.instance().next_generation();
   if (event != life_event::retire) owner_.on_drained_countdown_ = 0;
   apply(event);
@@ -279,7 +279,8 @@ void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
   if (cycle_.order != stop_order::without_waiting && !has_lost_lease()) return;  // the program asked for this stop
   const life_driver* root = this;
   while (root->parent_) root = &root->parent_->life();
-  // Thousands of entities may lose their coroutines at once, so their region logs only the total.
+  // Thousands of entities may lose their coroutines at once, so only count them here. The region that hosts the
+  // entities logs the total.
   if (root->tenure_) return root->tenure_->count_lost_coroutines(count);
   owner_.write(event{severity::warning, "coroutines_destroyed"}
                    .with("name", owner_.path())
@@ -302,7 +303,7 @@ bool life_driver::try_end() noexcept {
   }
   if (may_renew() && !owner_.inbox_.try_close(owner_.mailbox_)) {
     if (cycle_.order != stop_order::none) order_stop(cycle_.order);  // the next instance must stop too
-    make_way(life_event::renew);
+    prepare_next_instance(life_event::renew);
     return false;
   }
 

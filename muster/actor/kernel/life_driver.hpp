@@ -14,8 +14,8 @@
 
 namespace muster::actor_kernel {
 
-/// Feeds an actor's `life_cycle`, and carries out its transitions. All user code runs through this class, because its
-/// exceptions are life cycle events.
+/// Starts, restarts and stops an actor: passes events to its `life_cycle` state machine, and carries out the
+/// transitions. All user code runs through this class, because its exceptions are life cycle events.
 ///
 /// An actor stops in these steps: destroy the waiting coroutines, stop the children, call `on_stop`, destroy the
 /// instance, turn queued messages into dead letters, free the name, notify the watchers, notify the parent.
@@ -47,7 +47,7 @@ class life_driver {
 
   // --- from the actor's turns ---
 
-  /// Other threads may read the life cycle once the actor has stopped.
+  /// The current state. Other threads may read it only after the actor has stopped.
   [[nodiscard]] const life_cycle& cycle() const noexcept { return cycle_; }
   void quit() noexcept { apply(life_event::quit); }
   void handle_order(stop_order order);
@@ -61,7 +61,7 @@ class life_driver {
   [[nodiscard]] step advance() noexcept;
   /// Delivers, holds or discards an envelope.
   void handle(std::unique_ptr<envelope> item) noexcept;
-  /// Returns true if `on_drained` was called.
+  /// Calls the instance's `on_drained` and returns true, unless no instance may run now.
   bool call_on_drained() noexcept;
   /// Called when the mailbox is empty. Returns true if that makes the actor stop.
   [[nodiscard]] bool stops_when_idle() noexcept { return tenure_ && try_wind_up(); }
@@ -90,7 +90,7 @@ class life_driver {
 
   void start() noexcept;
   /// Prepares for the next instance after a restart, a retirement or a renewal.
-  void make_way(life_event event) noexcept;
+  void prepare_next_instance(life_event event) noexcept;
   void begin_stop() noexcept;
   void report_lost_coroutines(std::size_t count) const noexcept;
   /// Completes the stop. Returns false if a new instance takes over instead; see `tenure::renews`.
@@ -103,7 +103,8 @@ class life_driver {
   const std::unique_ptr<tenure> tenure_;
   const std::string_view actor_type_;
   life_cycle cycle_;
-  std::atomic<bool> must_stop_now_{false};  // set before `stop_order::now` is queued, to act sooner
+  // Set before `stop_order::now` is queued, so that the actor sees the order before its queued messages.
+  std::atomic<bool> must_stop_now_{false};
   supervisor supervisor_;
   timer_key backoff_timer_{};
 };

@@ -70,7 +70,8 @@ class thread_counters {
     by_slot_[slot].store(new (std::nothrow) shard, std::memory_order_release);
   }
 
-  /// Owns the shards. A slot's next thread continues its shard. The entries from `thread_slots_max` on stay null.
+  /// The shard of each thread slot, owned by this object. A thread that reuses a slot keeps adding to the same shard.
+  /// The entries from `thread_slots_max` on stay null.
   std::array<std::atomic<shard*>, slot_not_chosen + 1> by_slot_{};
   shard shared_;
 };
