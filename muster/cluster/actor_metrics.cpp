@@ -68,7 +68,7 @@ void write_actor_metrics(metrics_text& out, actor_kernel::kernel_state& kernel) 
   write_requests(out, kernel.instruments().figures.all());
   out.begin("asks_total", "The asks that this node has made, by outcome.");
   write_outcomes(out, kernel.instruments().asks.all(), actor_kernel::ask_outcome_names);
-  // A node's handle may outlive the actor system and its executor.
+  // A node's handle may outlive the actor system and its executor, so report zeros once the system has stopped.
   write_threads(out, kernel.has_stopped() ? executor_figures{} : kernel.executor().thread_figures());
 }
 

@@ -9,7 +9,8 @@ namespace {
 /// After a write conflict, a node retries after a random delay of up to this many milliseconds.
 constexpr std::uint64_t conflict_backoff_ms_max = 50;
 
-/// Adds a margin for clock drift. Once the result has elapsed here, the lease has also expired on its holder's clock.
+/// Returns `lease` plus a margin for clock drift. When that much time has passed on this node's clock, the lease has
+/// also expired on its holder's clock.
 constexpr duration with_clock_margin(duration lease) { return lease + lease / 10; }
 
 }  // namespace
@@ -198,7 +199,9 @@ void arbitration::try_enter(roster& next, roster_stamp stamp, instant now) {
 arbitration::effects arbitration::poll_effects(instant now) {
   effects out{.call = {}, .log = std::exchange(log_, {})};
   if (!can_call() || now < next_call_at_) return out;
-  if (expiry_ <= now) lately_reached_.clear();  // any new lease comes from this call or a later one
+  // Without a valid lease, this node can forget the recently lost members. Any new lease comes from this call or a
+  // later one, whose answer shows whether the roster lists them.
+  if (expiry_ <= now) lately_reached_.clear();
   ++call_count_;
   sent_at_ = now;
   next_call_at_ = instant_never;

@@ -45,7 +45,7 @@ class arbitration {
     std::vector<event> log;
   };
   [[nodiscard]] effects poll_effects(instant now);
-  /// When to call `poll_effects` again and look at `expiry` and `is_releasing`.
+  /// When the caller must next call `poll_effects`, and then check `expiry` and `is_releasing` again.
   [[nodiscard]] instant next_deadline(instant now) const noexcept;
 
   [[nodiscard]] instant expiry() const noexcept { return expiry_; }
@@ -56,18 +56,18 @@ class arbitration {
   [[nodiscard]] std::set<actor_node> possible_owners() const;
   /// True after `handle_leave`, until the entry is gone or the time for its removal is up.
   [[nodiscard]] bool is_releasing(instant now) const noexcept { return may_be_listed_ && now < release_by_; }
-  /// Why the node has no lease; empty if it wants none.
+  /// Explains why this node has no lease. Returns an empty string if the node does not want a lease.
   [[nodiscard]] std::string obstacle() const;
 
  private:
   /// The time between two reads of the roster. It is also the safety margin for clock drift.
   [[nodiscard]] duration interval() const noexcept { return lease_ / 10; }
-  /// Even a node that wants no lease reads the roster once. It is not ready until its arbiter settings are known to
-  /// work.
+  /// Whether this node has a reason to call the arbiter, and no call is outstanding. Even a node that wants no lease
+  /// reads the roster once, because a node is not ready until its arbiter settings are known to work.
   [[nodiscard]] bool can_call() const noexcept {
     return !sent_at_ && (wants_lease_ || may_be_listed_ || answered_call_ == 0);
   }
-  /// True for an active entry of a node that this node does not reach.
+  /// True if this node cannot reach the entry's node, and the entry is neither evicted nor scheduled for removal.
   [[nodiscard]] bool is_out_of_reach(const roster::entry& entry) const;
   void give_up_entry(instant removable_at);
   void set_failure(std::string message);
@@ -89,7 +89,8 @@ class arbitration {
   // whether the roster lists the member.
   std::map<actor_node, std::uint64_t> lately_reached_;
 
-  std::optional<roster_stamp> own_entry_;  // the only entry that gives this node a lease
+  // Identifies this node's current entry in the roster. Its earlier entries give it no lease.
+  std::optional<roster_stamp> own_entry_;
   bool may_be_listed_{false};
   instant expiry_{instant::min()};
   instant release_by_{instant::min()};

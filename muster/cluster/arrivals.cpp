@@ -136,7 +136,8 @@ class arrivals::message final : public actor_kernel::undecoded_message {
     return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
   }
 
-  /// The result is valid until this thread's next call. The object is reused to avoid allocating its strings.
+  /// Returns the address of `receiver`, which is valid until this thread's next call. The object is reused to avoid
+  /// allocating its strings.
   [[nodiscard]] const actor_address& address_of(const actor_kernel::endpoint& receiver) const {
     thread_local actor_address address;
     address.node = to_->address.node;

@@ -26,9 +26,10 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// The state shared by all messages of one type from one node to one actor.
   struct destination;
 
-  /// Returns null if messages of this type are not decoded in their receiver's turn; use `decode_here` for those. A
-  /// failure in that turn is reported to the sender over `link`. If `link` is null, the node's actor gets a
-  /// `node_input::undelivered` that names `old_peer` instead.
+  /// Creates the `destination` for messages of the type `name` to the actor `to`. Returns null if messages of this type
+  /// are not decoded in their receiver's turn; use `decode_here` for those. A failure in that turn is reported to the
+  /// sender over `link`. If `link` is null, the node's actor gets a `node_input::undelivered` that names `old_peer`
+  /// instead.
   [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
                                                                   std::shared_ptr<peer_link> link,
                                                                   actor_node old_peer = {}) const;
@@ -37,8 +38,8 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// Puts `item` into the receiver's mailbox. On failure, the caller keeps `item`. `receiver` may be null.
   [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::endpoint* receiver,
                                                       std::unique_ptr<actor_kernel::undecoded_message>& item) const;
-  /// Decodes on the calling thread. Use it for the library's messages, whose codecs are fast, and for messages without
-  /// a codec.
+  /// Decodes and delivers a message on the calling thread. Use it for the library's messages, whose codecs are fast,
+  /// and for messages without a codec.
   [[nodiscard]] std::optional<delivery_failure> decode_here(const actor_address& to, std::string_view name,
                                                             byte_view content) const;
   /// Delivers a message that has arrived without a link, using `offer` or `decode_here`.

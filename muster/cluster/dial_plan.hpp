@@ -50,7 +50,7 @@ class dial_plan {
     return order_[position_];
   }
 
-  /// The `current` endpoint has failed.
+  /// Records that connecting to the `current` endpoint has failed, and moves on to the next endpoint.
   void handle_failure(failure kind) {
     const bool counts = accepted_count_ == 0 || endpoints_[order_[position_]].has_accepted;
     ++position_;

@@ -34,7 +34,7 @@ class drain_period {
   void handle_confirmed(const actor_node& peer, instant now) {
     if (stop_waiting_for(peer)) restart_silence(now);
   }
-  /// Returns whether the peer's confirmation was outstanding.
+  /// Stops waiting for this peer's confirmation. Returns whether the confirmation was still outstanding.
   bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
   void handle_sent(instant now) { restart_silence(now); }
   /// Records an incoming request. This never sets `has_late_message`, because the sender of a late request learns that

@@ -26,8 +26,8 @@ inline constexpr std::size_t frame_overhead_bytes_max = 1 + 1 + 8 + 2 + 128 + 10
 struct frame_header {
   channel layer{};
   std::uint64_t cluster{0};
-  std::string_view name;         ///< of the sending node
-  std::uint64_t incarnation{0};  ///< of the sending node
+  std::string_view name;         ///< the sending node's name
+  std::uint64_t incarnation{0};  ///< the sending node's incarnation
 };
 
 struct frame_view {
@@ -38,7 +38,8 @@ struct frame_view {
 /// A frame consists of the version, `layer`, the cluster key (8 bytes), the sender's name and the sender's incarnation
 /// (LEB128). The remaining bytes are the payload.
 [[nodiscard]] bytes encode_frame(const frame_header& header, byte_view payload);
-/// Fails with `incompatible` for an unknown version or layer, and with `corrupt` for malformed input.
+/// Splits a frame into its header and payload. Fails with `incompatible` for an unknown version or layer, and with
+/// `corrupt` for malformed input.
 [[nodiscard]] result<frame_view> decode_frame(byte_view frame);
 /// Whether the frame has a valid header and belongs to a link (see `link_version`).
 [[nodiscard]] bool is_link_frame(byte_view frame);

@@ -14,7 +14,8 @@ namespace {
 constexpr duration round_interval = std::chrono::milliseconds{200};
 constexpr duration first_calls_time = std::chrono::milliseconds{500};
 constexpr int transfer_factor = 5;
-/// If many members are late, the cause is usually overload and not loss. Greeting them all would add to that load.
+/// Limits how many late members are greeted in one round. If many members are late, the cause is usually overload and
+/// not message loss. Greeting them all would add to that load.
 constexpr std::size_t greetings_per_round_max = 8;
 
 /// Greets some of the members. Consecutive rounds choose different ones, until each has had its turn.
@@ -44,7 +45,8 @@ void gathering::handle_answer(std::string_view address, instant seed_wait_end) {
 
 void gathering::drop_seed(std::string_view address) {
   if (seeds_.empty()) return;
-  // An address is a list of endpoints, and a seed is one endpoint.
+  // An address is a colon-separated list of endpoints, whereas a seed is one endpoint. So drop each seed that occurs in
+  // the list.
   const std::string endpoints = fmt::format(":{}:", address);
   std::erase_if(seeds_, [&](const std::string& seed) { return endpoints.find(':' + seed + ':') != std::string::npos; });
 }

@@ -26,7 +26,7 @@ class gathering {
  public:
   gathering(const options& settings, std::string_view own_address, instant now);
 
-  /// The process at this address has sent its member list.
+  /// Records that the process at this address has sent its member list.
   void handle_answer(std::string_view address, instant seed_wait_end);
   /// Stops waiting for an answer from the seed at this address.
   void drop_seed(std::string_view address);
@@ -40,7 +40,8 @@ class gathering {
 
   [[nodiscard]] bool is_done() const noexcept { return stage_ == stage::done; }
   [[nodiscard]] instant next_deadline() const noexcept { return next_round_; }
-  /// The node should not end before this time, because a seed may be admitting it.
+  /// The time until which this node's first join requests may be pending. The node should not leave earlier, because a
+  /// seed may be admitting it.
   [[nodiscard]] instant calls_seeds_until() const noexcept {
     return stage_ == stage::joining && !seeds_.empty() ? first_calls_end_ : instant::min();
   }

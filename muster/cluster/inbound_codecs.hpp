@@ -51,7 +51,7 @@ class inbound_codecs {
   /// Returns the shape of a message type, or an empty string if the shape is unknown.
   [[nodiscard]] std::string shape_of(std::string_view name) const;
 
-  /// Returns an empty function for an unknown name.
+  /// Returns the decoder for a message name, or an empty function if the name is unknown.
   [[nodiscard]] decoder find(std::string_view name) const;
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const;

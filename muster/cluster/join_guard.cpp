@@ -34,11 +34,13 @@ void join_guard::handle_dialed(const std::string& address, const result<void>& o
     }
     const auto earlier = known.rejections.find(address);
     if (earlier != known.rejections.end()) {
-      // Forming a cluster cannot be undone, so a single reset or timeout does not outweigh a rejection.
+      // A success or a refused connection clears the rejection. A single reset or timeout does not, because the node
+      // could then form a second cluster, which cannot be undone.
       const bool is_certain = outcome || outcome.error().code == errc::unavailable;
       if (is_certain || std::exchange(earlier->second.has_failed_otherwise, true)) known.rejections.erase(earlier);
     }
-    // A seed that admits this node answers on a connection of its own, so the node must stop hiding.
+    // The handshake succeeded, so accept incoming connections again (see `must_appear_absent`). A seed that admits this
+    // node opens its own connection to answer.
     if (outcome && known.rejections.empty()) known.has_met_rejection = false;
   });
 }
@@ -70,7 +72,8 @@ std::string join_guard::obstacle(instant now) const {
 
 bool join_guard::must_appear_absent() const {
   return state_.with([](const state& known) {
-    // Only a handshake can show whether the peers trust a chain that this node's own CAs do not.
+    // The peers may trust a certificate chain that this node's own CAs reject. Only a handshake can show that, so
+    // accept connections until a handshake is rejected.
     const bool may_be_accepted = known.own.found == certificate_status::verdict::untrusted && !known.has_met_rejection;
     return known.is_joining && !known.is_own_usable() && !may_be_accepted;
   });

@@ -25,12 +25,13 @@ class join_guard {
   /// rejecting address.
   static constexpr duration rejection_lifetime = std::chrono::seconds{30};
 
-  /// `retry_interval` is the mean time between a starting seed's calls to the other seeds.
+  /// Starts a new attempt to join, and forgets earlier rejections. `retry_interval` is the mean time between a starting
+  /// seed's calls to the other seeds.
   void begin_joining(duration retry_interval, instant now);
   void end_joining();
 
   void set_own_certificate(certificate_status status);
-  /// The outcome of an attempt to connect. `permission_denied` means that one side has rejected the other's
+  /// Records the outcome of an attempt to connect. `permission_denied` means that one side has rejected the other's
   /// certificate, and `unavailable` that no process listens.
   void handle_dialed(const std::string& address, const result<void>& outcome, instant now);
   /// Records that another node has sent a frame over TLS, which proves that it accepts this node's certificate.

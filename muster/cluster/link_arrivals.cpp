@@ -43,7 +43,7 @@ bool is_for_node(std::string_view name) {
          name == actor_kernel::unanswered_name || name == link_notice::guest;
 }
 
-/// A guest may neither stop actors nor take part in their placement.
+/// True for the messages that a guest may not send. A guest may neither stop actors nor take part in their placement.
 bool is_only_for_members(std::string_view name) {
   return name == link_notice::stop || name.starts_with("muster.placement.");
 }
@@ -110,7 +110,7 @@ class batch_delivery {
     return failure;
   }
 
-  /// A node that is about to stop takes no further requests.
+  /// True if `item` is a request for a user actor, and must be rejected because this node is about to stop.
   [[nodiscard]] bool is_too_late(const links::message& item) const {
     return incoming_.kernel().is_settling() && item.to.path.starts_with("/user/") &&
            (is_of_request(item.record) || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());

@@ -16,14 +16,14 @@ struct link_greeting {
   /// The settings on which all members must agree, or else a singleton may run twice. The keys are the names shown in
   /// the log, usually those of the properties.
   std::map<std::string, std::string> settings{};
-  bool is_current{false};  ///< see `peer_release`
+  bool is_current{false};  ///< the node runs release 0.6.0 or later; see `peer_release`
 
   friend bool operator==(const link_greeting&, const link_greeting&) = default;
 };
 
 [[nodiscard]] link_greeting greeting_of(const options& own);
 [[nodiscard]] bytes encode(const link_greeting& greeting);
-/// Returns an empty greeting for malformed input.
+/// Parses a greeting. Returns an empty greeting for malformed input.
 [[nodiscard]] link_greeting decode_link_greeting(byte_view input);
 
 struct differing_setting {
@@ -31,7 +31,7 @@ struct differing_setting {
   std::string here;
   std::string there;
 };
-/// Compares the settings that both greetings have.
+/// Returns the settings that occur in both greetings, but with different values.
 [[nodiscard]] std::vector<differing_setting> differences(const link_greeting& own, const link_greeting& other);
 
 }  // namespace muster::cluster

@@ -104,7 +104,7 @@ void link_keeper::handle_members(const member_snapshot& snapshot) {
 
 void link_keeper::close(const std::shared_ptr<peer_link>& link) {
   const bool is_ticking = std::ranges::find(ticking_, link) != ticking_.end();
-  if (is_ticking) write(link, link->tick(system_.now()));  // the last acknowledgement
+  if (is_ticking) write(link, link->tick(system_.now()));  // send the final acknowledgement
   link->close();
   report_losses(*link);
   // This node has rejoined. Fail its pending asks, because their answers would go to its old incarnation.
@@ -126,7 +126,8 @@ void link_keeper::handle_effects(const ready& effects) {
     (void)flush(link);
   }
   for (const auto& [node, envelope] : effects.link_controls) {
-    // The notice that an actor has ended must follow all messages of that actor.
+    // Send the envelope as a barrier, because the notice that an actor has ended must not overtake that actor's
+    // messages.
     if (const auto link = state_.link_to(node)) {
       link->send_notice({.path = {}, .name = link_notice::control}, envelope, {links::ordering::role::barrier});
     }

@@ -13,7 +13,8 @@
 
 namespace muster::cluster {
 
-/// Makes a link that wakes the actor `keeper`. Any thread may call it.
+/// Creates a link to `peer`. The link wakes the actor `keeper` when it has packets to write. Any thread may call this
+/// function.
 [[nodiscard]] std::shared_ptr<peer_link> make_link(const options& settings, const node_state& state,
                                                    actor_ref<node_message> keeper, const actor_node& self,
                                                    const member_link& peer, std::unique_ptr<guests::quota> quota = {});

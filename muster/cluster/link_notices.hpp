@@ -20,15 +20,16 @@ inline constexpr std::string_view offer = "muster.link.offer";
 inline constexpr std::string_view accept = "muster.link.accept";
 inline constexpr std::string_view offer_path = "/system/cluster/link";
 
-/// An `actor_envelope` about a watch.
+/// Carries an `actor_envelope` with a message of the watch protocol.
 inline constexpr std::string_view control = "muster.link.control";
-/// Stops its receiver. The content is a `stop_when`.
+/// Stops the actor to which it is addressed. The content is a `stop_when`.
 inline constexpr std::string_view stop = "muster.link.stop";
 /// Flow control messages, whose content is a `links::progress`. A credit carries the same path as the mark that it
 /// answers. That path names an actor on the node that sends the credit.
 inline constexpr std::string_view mark = "muster.link.mark";
 inline constexpr std::string_view credit = "muster.link.credit";
-/// A `late_failure`, with the path and incarnation of the failed message.
+/// Reports a message that could not be delivered. The content is a `late_failure`, and the notice has the same path and
+/// incarnation as the failed message.
 inline constexpr std::string_view undelivered = "muster.link.undelivered";
 
 /// A guest's request to its gateway, or the answer (guests/wire.hpp).

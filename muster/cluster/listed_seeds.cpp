@@ -41,7 +41,7 @@ send_outcome listed_seeds::send_to_listed(channel channel, const shared_frame& f
   if (others.erase(own_address) != 0) receiver->handle_frame(*frame, /*authenticated_name=*/{});
   const auto next = state_.with([&](state& now) { return plan_round(now, std::move(others)); });
   for (const auto& address : next.finished) inner_->disconnect(address);
-  // A refused frame may be dropped, because the node keeps calling its seeds.
+  // Ignore it if the transport refuses a frame, because the node calls its seeds again later.
   for (const auto& address : next.targets) (void)inner_->send(address, channel, frame);
   return send_outcome::accepted;
 }

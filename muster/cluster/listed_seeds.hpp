@@ -26,7 +26,7 @@ class listed_seeds final : public transport {
 
   /// Supplies the list. Its functions run in the node's actor, and must not block.
   struct source {
-    std::string seed;  ///< as in `options::seeds`
+    std::string seed;  ///< the entry of `options::seeds` that stands for the list
     /// Returns the current list. If this node is listed, it appears as `own_address`.
     std::function<std::vector<std::string>(const std::string& own_address)> list;
     /// Returns all addresses under which the member at `address` may appear in the list.

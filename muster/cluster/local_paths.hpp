@@ -30,10 +30,10 @@ class local_paths {
 
   /// The incarnation of the actor at this path, or `no_actor` if there is none. It is sent in a `path_answer`.
   [[nodiscard]] actor_incarnation answer(const std::string& path) const;
-  /// This node is leaving the cluster. From now on, `answer` returns `no_actor` for every path.
+  /// Call this when the node starts to leave the cluster. From now on, `answer` returns `no_actor` for every path.
   void handle_leaving();
 
-  /// Whether a watch of `target` is of one of the two kinds that this class keeps.
+  /// Whether a watch of `target` is a watch of a path, which this class manages, rather than of one specific actor.
   [[nodiscard]] static bool is_path_watch(const actor_key& target);
   void set_watched(const actor_key& target, bool is_watched);
   /// Removes the watches of this path that have ended, and returns their targets.

@@ -25,7 +25,7 @@ struct member {
   /// The member answers other members, but not this node. Messages to its actors are refused as if it were unreachable.
   bool has_broken_link{false};
 
-  /// Always true if `role` is empty.
+  /// Whether the member has this role. Always true if `role` is empty.
   [[nodiscard]] bool has_role(std::string_view role) const noexcept;
 
   friend bool operator==(const member&, const member&) = default;
@@ -46,15 +46,17 @@ struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
   std::string why_ended;  ///< why the node was forced to leave; otherwise empty
-  /// False once the node has ended. With the option `keep_majority`, also while it has had no recent contact with a
-  /// majority. The receptionist's listings on this node then offer no actors (`refs` is empty).
+  /// Whether this node may act as a part of the cluster. False once the node has ended. With the option
+  /// `keep_majority`, it is also false while the node has had no recent contact with a majority. While it is false, the
+  /// receptionist's listings on this node offer no actors (`refs` is empty).
   bool serves{true};
   std::vector<member> members;
   bool will_rejoin{false};  ///< the node was forced to leave, and will rejoin automatically (`options::rejoin`)
   view_state view{view_state::complete};
   // The next two fields are set only on a guest.
-  std::string gateway{};         ///< the name of the member through which the guest is connected
-  std::string why_no_gateway{};  ///< set while all seeds reject the guest or do not answer
+  std::string gateway{};  ///< the name of the member through which the guest is connected
+  /// Why the guest has no gateway; set while all seeds reject the guest or do not answer.
+  std::string why_no_gateway{};
 
   [[nodiscard]] const member* find(const actor_node& node) const noexcept;
   [[nodiscard]] std::set<actor_node> reachable_nodes() const;
@@ -76,7 +78,7 @@ struct member_news {
   static constexpr bool dies_with_actor = skips_dead_letter;  ///< another name for `skips_dead_letter`
 
   std::shared_ptr<const member_snapshot> now;  ///< the snapshot after `events`
-  std::vector<member_event> events;            ///< since the previous message; empty if only the snapshot has changed
+  std::vector<member_event> events;  ///< the events since the previous message; empty if only the snapshot has changed
 };
 
 }  // namespace muster::cluster

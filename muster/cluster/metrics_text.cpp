@@ -59,7 +59,7 @@ metrics_text& metrics_text::sample(std::string_view labels, const actor_kernel::
 
 std::string metric_label(std::string_view name, std::string_view value) {
   std::string out = fmt::format("{}=\"", name);
-  // Prometheus refuses all metrics of a node if one label is not valid UTF-8.
+  // Make the value printable first, because Prometheus rejects all metrics of a node if one label is not valid UTF-8.
   for (const char c : printable(value)) {
     if (c == '\\' || c == '"') out += '\\';
     out += c;

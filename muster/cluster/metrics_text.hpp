@@ -20,7 +20,7 @@ class metrics_text {
   metrics_text& begin(std::string_view name, std::string_view help);
   metrics_text& begin_histogram(std::string_view name, std::string_view help);
 
-  // `labels` are results of `metric_label`, with commas between them.
+  // Each `sample` adds a value to the current metric. `labels` is a comma-separated list of results of `metric_label`.
   metrics_text& sample(std::string_view labels, std::uint64_t value);
   metrics_text& sample(std::string_view labels, duration value);
   metrics_text& sample(std::string_view labels, const actor_kernel::time_histogram& times);

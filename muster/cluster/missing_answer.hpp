@@ -8,8 +8,8 @@
 
 namespace muster::cluster {
 
-/// Reads why another node will not answer an `ask`, from the rest of the notice that `report_unanswered` sends. Any
-/// input is safe.
+/// Reads why another node will not answer an `ask`, from the rest of the notice that `report_unanswered` sends.
+/// Malformed input is tolerated.
 [[nodiscard]] inline error read_missing_answer(byte_reader& reader) {
   using actor_kernel::unanswered_reason;
   const unanswered_reason reason{reader.u8()};

@@ -42,7 +42,7 @@ class node {
   [[nodiscard]] actor_node self() const;
   /// Whether both handles refer to the same node.
   [[nodiscard]] bool is_same(const node& other) const { return state() == other.state(); }
-  /// See `options::guest`.
+  /// Whether this node is a guest, which calls a cluster's actors without being a member. See `options::guest`.
   [[nodiscard]] bool is_guest() const;
   /// The address at which other nodes reach this one. A guest has none.
   [[nodiscard]] const std::string& address() const noexcept;
@@ -92,8 +92,9 @@ class node {
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
-  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `wanted` is out of bounds. If
-  /// the node joined with an interval other than the default, that interval is fixed: any other fails with `conflict`.
+  /// Changes the gossip interval. The change takes effect when the node's actor next runs. Fails with
+  /// `invalid_argument` if `wanted` is out of bounds. If the node joined with an interval other than the default, that
+  /// interval is fixed: any other fails with `conflict`.
   [[nodiscard]] result<void> set_gossip_interval(any_duration wanted) const;
 
  private:
@@ -123,7 +124,8 @@ struct attachment {
   std::function<result<std::shared_ptr<transport>>()> make_transport{};
   /// Access to the arbiter, whose record decides which nodes run singletons and entities. May be null.
   std::shared_ptr<muster::arbiter::port> arbiter{};
-  std::shared_ptr<cluster::join_guard> join_guard{};  ///< the transports report to it; null without TLS
+  /// The transports report their TLS handshakes to this guard; null without TLS.
+  std::shared_ptr<cluster::join_guard> join_guard{};
 };
 
 /// Makes the system a node of a cluster and starts joining. Sets the system's node name and incarnation, and lets its

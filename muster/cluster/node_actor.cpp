@@ -76,7 +76,8 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
 
 void node_actor::on_start(context& self) {
   exchange_.links().start(self.self());
-  if (join_guard_ != nullptr) core_->set_may_form_cluster(false);  // until the first message consults the guard
+  // Do not form a cluster yet. `receive` consults the guard when the first message arrives.
+  if (join_guard_ != nullptr) core_->set_may_form_cluster(false);
   poll_core(self);
 }
 
@@ -111,7 +112,8 @@ void node_actor::on_stop(context& self) {
     // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
     core_->handle_leave(self.now());
   } else {
-    // The program keeps running, so it must learn that its node is gone.
+    // Only this actor is stopping, and the program keeps running. Abort the node, so that the program learns that its
+    // node is gone.
     core_->handle_abort(fmt::format("the actor {} has failed or was stopped", node_path), self.now());
   }
   apply_effects(self, core_->poll_ready(self.now()));
@@ -303,7 +305,8 @@ void node_actor::handle(context& self, node_input::drain& input) {
   } else {
     handle(self, node_input::handed_over{});
   }
-  state_->gateway->handle_leaving();  // last, because the tenants must learn of the leave before the guests react to it
+  // Notify the gateway last, because the tenants must learn of the leave before the guests react to it.
+  state_->gateway->handle_leaving();
 }
 
 void node_actor::handle(context& self, const node_input::handed_over&) {

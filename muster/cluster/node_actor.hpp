@@ -27,7 +27,7 @@ struct node_parts {
   std::unique_ptr<prng> random;
   std::unique_ptr<node_core> core;
   node_listeners listeners{};  ///< from the previous node, if this actor system joins a cluster again
-  // Both are null without an arbiter.
+  // `arbiter` and `arbitration` are null if no arbiter is configured.
   std::shared_ptr<muster::arbiter::port> arbiter{};
   std::unique_ptr<cluster::arbitration> arbitration{};
 };
@@ -42,7 +42,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
-  void on_drained(context& self) override { poll_core(self); }  // normally when the mailbox is empty
+  void on_drained(context& self) override { poll_core(self); }  // normally called when the mailbox is empty
   void on_stop(context& self) override;
 
  private:
@@ -80,8 +80,8 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::tick& input);
   void handle_timer(context& self);
 
-  /// Membership frames and timers bypass the mailbox, so a flood of messages does not delay the failure detector's
-  /// pings and timeouts.
+  /// Handles membership frames, connection events and due timers. These inputs bypass the mailbox, so that a flood of
+  /// messages does not delay the failure detector's pings and timeouts.
   void handle_urgent(context& self);
   void handle(context& self, const node_input::membership_received& input);
   void handle(context& self, const node_input::connection_accepted& input);

@@ -37,7 +37,7 @@ struct node_counters {
   std::uint64_t oversized{0};
   std::uint64_t malformed{0};
   std::uint64_t other_cluster{0};
-  std::uint64_t impersonated{0};      ///< the sender's name is not the one in its certificate
+  std::uint64_t impersonated{0};      ///< frames whose sender's name does not match its certificate
   std::uint64_t from_non_members{0};  ///< gossip and actor frames from non-members
   std::uint64_t rejoins{0};           ///< rejoins under a new incarnation
   remote_actors::message_counters actors;
@@ -56,8 +56,9 @@ struct node_counters {
 /// - all input is bounded, checked and counted, and each kind of bad input is logged once per sender.
 class node_core {
  public:
-  /// `options.name` and `options.cluster` must be set. Peers reach this node at `address`. `wall_clock_ms` determines
-  /// the incarnation. `random` must outlive the core. Fails with `invalid_argument` for bad options.
+  /// Creates a core. `options.name` and `options.cluster` must be set. Peers reach this node at `address`.
+  /// `wall_clock_ms` determines the incarnation. `random` must outlive the core. Fails with `invalid_argument` for bad
+  /// options.
   [[nodiscard]] static result<std::unique_ptr<node_core>> make(options options, std::string address,
                                                                std::uint64_t wall_clock_ms, prng& random, instant now);
   node_core(const node_core&) = delete;
@@ -72,7 +73,8 @@ class node_core {
   void handle_connection_accepted(std::string_view address, instant now);
   /// See `membership::participant::set_may_form_cluster`.
   void set_may_form_cluster(bool is_allowed);
-  /// An outgoing frame was never sent. An actor's message in it becomes a dead letter.
+  /// Handles an outgoing frame that was never sent. If it carries an actor's message, that message becomes a dead
+  /// letter.
   void handle_frame_lost(std::string_view address, byte_view frame);
 
   // --- from the driver ---
@@ -85,16 +87,16 @@ class node_core {
   /// node without registrations, guests or remote path routers expects no messages, and waits only for its own to
   /// arrive. Its quiet time starts earlier, at the last actor message that it has sent.
   void handle_drain(instant now, bool has_guests = false);
-  /// Call this when a shutdown has stopped the users' actors. If it returns true, wait for `options::drain_quiet`
-  /// before the leave; see `late_senders`.
+  /// Starts listening for messages that still arrive after the drain has timed out (see `late_senders`). Call it when a
+  /// shutdown has stopped the users' actors. If it returns true, wait for `options::drain_quiet` before leaving.
   [[nodiscard]] bool try_listen_for_late_senders(instant now) noexcept {
     return late_senders_ && late_senders_->try_begin_listening(options_.drain_quiet, now);
   }
   /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
   void handle_leave(instant now);
-  /// The driver cannot continue. The node announces its leave once, and ends without waiting for its peers. `reason`
-  /// becomes `members()->why_ended`.
+  /// Ends the node because the driver cannot continue. The node announces its leave once, and ends without waiting for
+  /// its peers. `reason` becomes `members()->why_ended`.
   void handle_abort(std::string reason, instant now);
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready(instant now);
@@ -119,7 +121,7 @@ class node_core {
   [[nodiscard]] std::vector<key_count> keys(std::string_view prefix) const;
   /// The effective options, which may differ from the requested ones.
   [[nodiscard]] const gossip::options& gossip_options() const noexcept { return options_.gossip; }
-  /// The value must pass `gossip::options::check`.
+  /// Changes the gossip interval. The value must pass `gossip::options::check`.
   void set_gossip_interval(duration interval, instant now) { gossip_->set_gossip_interval(interval, now); }
 
   // --- from this node's actors ---
@@ -128,12 +130,13 @@ class node_core {
   /// effects.
   [[nodiscard]] remote_actors& actors() noexcept { return actors_; }
   void handle_watch(const death_watch& watcher, instant now);
-  /// The transport refused a frame from `ready::frames`, which carried a message for `recipient`.
+  /// Reports a dead letter after the transport has refused a frame from `ready::frames` that carried a message for
+  /// `recipient`.
   void handle_refused(const actor_address& recipient);
 
   // --- from the links ---
 
-  /// The peer's `link_control` has arrived.
+  /// Handles a message of the watch protocol (a `link_control`) that has arrived over the peer's link.
   void handle_link_control(const actor_node& peer, byte_view envelope, instant now);
   void handle_link_traffic(const link_traffic& traffic, instant now);
 
@@ -145,12 +148,12 @@ class node_core {
   [[nodiscard]] std::size_t frame_bytes_max() const noexcept;
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
   [[nodiscard]] cluster::phase phase() const noexcept { return phase_; }
-  /// Includes unreachable members, but not this node.
+  /// Whether `node` is another member of the cluster, reachable or not. False for this node itself.
   [[nodiscard]] bool is_member(const actor_node& node) const;
   [[nodiscard]] bool is_reachable(const actor_node& node) const;
   /// The members that `registration_news::nodes` has reported as unreachable. This may lag behind `is_reachable`.
   [[nodiscard]] const std::set<actor_node>& reported_unreachable() const noexcept { return reported_unreachable_; }
-  /// See `options::eager_links_max`.
+  /// Whether the cluster is small enough to open links to all members in advance. See `options::eager_links_max`.
   [[nodiscard]] bool links_eagerly() const noexcept { return peers_.size() <= options_.eager_links_max; }
   /// Whether this node *serves*: it may do work that only one side of a network split may do. Always true without the
   /// option `membership.keep_majority`.
@@ -174,7 +177,8 @@ class node_core {
  private:
   node_core(options options, std::string address, std::uint64_t wall_clock_ms, prng& random, instant now);
   [[nodiscard]] result<void> start(instant now);
-  /// `invited_by` is the address of the member that told this node to rejoin, or empty.
+  /// Starts or restarts the membership protocol. `invited_by` is the address of the member that told this node to
+  /// rejoin, or empty.
   [[nodiscard]] result<void> start_participant(membership::incarnation incarnation,
                                                const std::vector<std::string>& seeds, std::string_view invited_by,
                                                instant now);
@@ -187,7 +191,7 @@ class node_core {
   void handle_actors(const frame_view& frame, instant now);
   /// The member that sent the frame, or null. If the sender may still become a member, the frame is held until then.
   [[nodiscard]] const known_node* sender_of(const frame_view& frame, instant now);
-  /// Logs each kind of offence once per offender.
+  /// Logs a warning about rejected input from a peer. Each kind of offence is logged only once per peer.
   void log_offence(std::string_view offence, std::string_view offender, std::string_view reason);
 
   // Output.
@@ -199,7 +203,7 @@ class node_core {
   /// Finds out whether a seed runs a release before 0.6.0, by sending a probe that only such a release answers.
   void probe_release(const std::string& seed);
   void poll_gathering(instant now);
-  /// Returns true if this node had to rejoin.
+  /// Collects the effects of the gossip protocol. Returns true if they forced this node to rejoin.
   bool poll_gossip(instant now);
   void poll_actors(instant now);
   void send(const std::string& to_address, channel channel, const shared_frame& frame,
@@ -261,11 +265,13 @@ class node_core {
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
   std::set<actor_node> broken_links_;
-  std::set<actor_node> departing_;        ///< former members that have not been reported as gone yet
-  instant next_slice_at_{instant_never};  ///< see `gossip::replicator::do_slice`
+  std::set<actor_node> departing_;  ///< former members that have not been reported as gone yet
+  /// When gossip next applies a part of a large change; see `gossip::replicator::do_slice`.
+  instant next_slice_at_{instant_never};
   bool has_lost_name_{false};
   early_frames early_frames_;  ///< frames whose sender is not a member yet
-  /// The connections on which `send_to_member` needs no further introduction during this `poll_ready`.
+  /// The connections on which `send_to_member` has already introduced this node, if necessary, during the current
+  /// `poll_ready`.
   std::set<std::pair<const known_node*, channel>> introduced_;
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;

@@ -60,7 +60,7 @@ std::string_view warning_of(gossip::event_kind kind) {
 
 ready node_core::poll_ready(instant now) {
   if (drain_) ask_peers_to_confirm_withdrawals(now);
-  // Membership first, because gossip and actors send only to members.
+  // Poll membership first, because gossip and actors send only to members.
   do {
     poll_membership(now);
     poll_gathering(now);
@@ -278,7 +278,9 @@ void node_core::poll_actors(instant now) {
 void node_core::handle_member_event(const membership::event& event, instant now) {
   const actor_node node = to_node(*event.member);
   if (node.name == self_.name) {
-    return;  // an earlier incarnation of this node; the current one has taken over its registrations
+    // Ignore events about an earlier incarnation of this node. The current incarnation has taken over its
+    // registrations.
+    return;
   }
   if (event.kind == membership::event_kind::up) {
     handle_member_up(event.member, now);
@@ -440,7 +442,8 @@ void node_core::report_departures() {
   });
 }
 
-// A peer is *stale* if this node knew it before rejoining, and has not met it since.
+// Marks overdue stale peers as unreachable, and later removes them. A peer is *stale* if this node knew it before
+// rejoining, and has not met it since.
 void node_core::expire_stale_peers(instant now) {
   for (const std::string& name : peers_.overdue_stale(now)) {
     if (peers_.is_reachable(name)) {
@@ -539,7 +542,7 @@ void node_core::end(std::string reason, instant now) {
     const std::string name = peers_.any().node.name;
     remove_peer(name, member_event_kind::removed, now);
   }
-  while (gossip_->has_slices()) gossip_->do_slice(now);  // an ended node gets no more ticks
+  while (gossip_->has_slices()) gossip_->do_slice(now);  // finish now, because an ended node gets no more ticks
   actors_.handle_cluster_left();
   out_.log.push_back(
       event{end_reason_.empty() ? severity::info : severity::error, "cluster_left"}

@@ -98,7 +98,7 @@ struct undelivered {
   std::string type_name;
   delivery_failure reason{};
 };
-/// The link has something to write.
+/// Asks the node's actor to write a link's pending packets.
 struct flush_link {
   static constexpr bool skips_dead_letter = true;
   static constexpr bool may_run_inline = true;
@@ -115,7 +115,8 @@ struct link_message {
   tell message;
   counted_bytes queued_bytes;
 };
-/// See `remote_route::finish_sending`.
+/// Asks the node to call `on_done` when its outgoing messages have been acknowledged or given up. See
+/// `remote_route::finish_sending`.
 struct finish_sending {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> on_done;
@@ -173,12 +174,12 @@ struct subscription {
   actor_ref<member_news> subscriber;
   bool is_wanted{true};  ///< false: unsubscribe
 };
-/// A *tenant* is an actor that runs singletons or entities.
+/// Adds a *tenant*, which is an actor that runs singletons or entities.
 struct add_tenant {
   static constexpr bool skips_dead_letter = true;
   actor_ref<tenant_news> tenant;
 };
-/// See `tenant_news::request_lease`.
+/// A tenant requests a lease from the node. See `tenant_news::request_lease`.
 struct lease_requested {
   static constexpr bool skips_dead_letter = true;
   std::string tenant_path;

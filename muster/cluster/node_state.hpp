@@ -42,10 +42,11 @@ struct node_listeners {
 
 /// The state that a node shares with other threads. Internal to this folder.
 struct node_state {
-  using link_map = std::unordered_map<std::string, std::shared_ptr<peer_link>>;  ///< by the member's name
+  using link_map = std::unordered_map<std::string, std::shared_ptr<peer_link>>;  ///< keyed by the member's name
 
   std::string address;
-  std::shared_ptr<cluster::transport> transport;       ///< only for the node's actor; the next join releases it
+  /// Only the node's actor may use this pointer. The next join resets it.
+  std::shared_ptr<cluster::transport> transport;
   std::weak_ptr<cluster::transport> shared_transport;  ///< `transport`, for use from any thread
   std::weak_ptr<actor_kernel::kernel_state> kernel;
   std::shared_ptr<const inbound_codecs> codecs;   ///< may be null
@@ -103,7 +104,7 @@ struct node_state {
   bool tell_urgent(node_input::urgent&& input, std::size_t size_bytes);
   [[nodiscard]] std::vector<node_input::urgent> take_urgent();
 
-  /// Returns false if the node actor is not running.
+  /// Sends a message to the node's actor. Returns false if that actor is not running.
   bool tell(node_message&& message) const {
     const auto to = actor.with([](const auto& ref) { return ref; });
     if (!to) return false;

@@ -8,7 +8,8 @@
 namespace muster::cluster {
 namespace {
 
-/// No release supports these versions. An old release answers with a rejection, and a current one ignores the probe.
+/// The protocol versions that `probe_release` offers. No release supports them: an old release answers with a
+/// rejection, and a current one ignores the probe.
 constexpr membership::version_range probed_versions{.min = 255, .max = 255};
 
 /// Decodes the payload if it is a membership handshake, which always has the version byte 0.
@@ -21,7 +22,8 @@ std::optional<membership::message> handshake_in(byte_view payload) {
 }  // namespace
 
 void node_core::probe_release(const std::string& seed) {
-  // An old seed accepts a frame only if the sender's name equals the name in its certificate.
+  // Send the probe under the name without its suffix, because an old seed accepts a frame only if the sender's name
+  // equals the name in its certificate.
   const std::string_view name = stem_of(self_.name);
   const std::uint64_t incarnation = self_.incarnation.value();
   const membership::hello question{.purpose = membership::hello_purpose::join,

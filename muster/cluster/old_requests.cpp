@@ -13,7 +13,7 @@ using actor_kernel::ask_path_prefix;
 
 /// Whether `node` is encoded next to a path, given the bytes `before` and `after` that path. `message::write_ref`
 /// writes the node after the path and the actor's number; `cluster::write_address` writes it before them.
-bool stands_beside_path(const actor_node& node, byte_view before, byte_view after) {
+bool is_next_to_path(const actor_node& node, byte_view before, byte_view after) {
   byte_reader ref{after};
   (void)ref.u64();
   if (ref.string() == node.name && ref.u64() == node.incarnation.value()) return true;
@@ -36,7 +36,7 @@ std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& as
     std::uint64_t number = 0;
     const char* const end = path.data() + path.size();
     if (std::from_chars(path.data() + ask_path_prefix.size(), end, number).ptr != end) continue;
-    if (stands_beside_path(asker, content.first(at - 1), content.subspan(at + path.size()))) numbers.push_back(number);
+    if (is_next_to_path(asker, content.first(at - 1), content.subspan(at + path.size()))) numbers.push_back(number);
   }
   return numbers;
 }

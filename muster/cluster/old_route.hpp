@@ -10,7 +10,7 @@
 namespace muster::cluster::old_route {
 
 [[nodiscard]] bool has_room(const node_state& state, peer_link& link);
-/// Never returns `old_peer`.
+/// Queues a message for a peer that does not support links. Never returns `old_peer`.
 [[nodiscard]] peer_link::outcome send(const node_state& state, const std::shared_ptr<peer_link>& link,
                                       const actor_address& to, std::string_view name, bytes content);
 

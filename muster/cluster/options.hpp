@@ -27,9 +27,11 @@ inline constexpr std::chrono::hours arbiter_lease_most{1};
 
 /// A node's identity, seeds and limits.
 struct options {
-  /// Unique in the cluster; at most membership::name_bytes_max bytes. If empty, the actor system's node name is used.
+  /// The node's name. It must be unique in the cluster, and have at most `membership::name_bytes_max` bytes. If empty,
+  /// the actor system's node name is used.
   std::string name;
-  std::string cluster;  ///< nodes of another cluster are refused; empty: the actor system's name
+  /// The cluster's name. Nodes of another cluster are refused. If empty, the actor system's name is used.
+  std::string cluster;
   /// The addresses to join; may include this node's own. If the list is empty, the node starts a cluster that others
   /// may join.
   std::vector<std::string> seeds;
@@ -41,11 +43,12 @@ struct options {
   /// `cluster`, `seeds`, `meta`, `invited_by`, `may_be_seed` and `has_just_started`; when it joins again, also
   /// `former_size`.
   membership::options membership;
-  /// Gossip refuses a removed node for `gossip.forgotten_horizon`. The node lowers that time if it exceeds
-  /// `membership.removed_horizon`, so that gossip does not refuse a node that membership has accepted again.
+  /// The timing and limits of the gossip protocol. Gossip refuses a removed node for `gossip.forgotten_horizon`. The
+  /// node lowers that time if it exceeds `membership.removed_horizon`, so that gossip does not refuse a node that
+  /// membership has accepted again.
   gossip::options gossip;
 
-  // Actors of other nodes.
+  // Messages to and from the actors of other nodes.
   std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< the limit for one encoded actor message
   /// Limits the size of the unacknowledged messages to each other node. Above the limit, `try_tell` fails with
   /// `limit_exceeded`.
@@ -53,12 +56,14 @@ struct options {
   /// Limits the incoming frames that wait for the node's actor. Above the limit, links pause. Other frames are dropped,
   /// and the event `frames_dropped` gives their number. A part of the limit is reserved for membership frames.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
-  std::size_t watches_per_node_max{100'000};  ///< between this node and one other, in each direction
+  /// Limits the watches between this node and each other node, separately in each direction.
+  std::size_t watches_per_node_max{100'000};
   /// How long an out-of-order message from a node without links waits for the missing earlier messages.
   duration gap_timeout{std::chrono::milliseconds{200}};
-  std::size_t gap_frames_max{4096};                         ///< the limit on such out-of-order messages from one node
-  std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};  ///< the limit for their total size
-  duration watch_retry{std::chrono::milliseconds{500}};     ///< the delay before resending an unconfirmed watch
+  std::size_t gap_frames_max{4096};  ///< how many out-of-order messages from one node may wait
+  /// Limits the total size of the waiting out-of-order messages from one node.
+  std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};
+  duration watch_retry{std::chrono::milliseconds{500}};  ///< the delay before resending an unconfirmed watch
   /// A watched actor counts as terminated if its node stays unknown for this long.
   duration unknown_node_timeout{std::chrono::seconds{10}};
   /// Before leaving, a node withdraws its registrations and keeps running until no message has been sent or received
@@ -101,8 +106,8 @@ struct options {
   /// established member answers, such a node waits 1.5 s before it hosts actors and before its listings count as
   /// complete.
   bool may_be_seed{false};
-  /// The node is not ready until the program calls `node::set_ready`. Until then it takes no singleton or entity from
-  /// another host.
+  /// If true, the node is not ready until the program calls `node::set_ready`. Until then it takes no singleton or
+  /// entity from another host.
   bool holds_readiness{false};
   /// The node is a *guest*: it calls the cluster's actors through one of its seeds, but is not a member. Its name gets
   /// a random suffix. See docs/guide/guests.md.
@@ -119,8 +124,8 @@ struct options {
 /// The largest frame that a node with these options accepts.
 [[nodiscard]] std::size_t incoming_frame_bytes_max(const options& options) noexcept;
 
-/// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and
-/// gossip check their own options.
+/// Checks the options. Fails with `invalid_argument` and a message that names the option, its value and the allowed
+/// values. Membership and gossip check their own options.
 [[nodiscard]] result<void> validate(const options& options);
 
 }  // namespace muster::cluster

@@ -29,7 +29,7 @@ class ordered_inbox {
   void handle_tick(instant now, std::vector<actor_message>& out);
   /// Skips all gaps, and appends the waiting messages to `out`.
   void flush(std::vector<actor_message>& out);
-  /// The sender restarts at number 1. Drops the waiting messages.
+  /// Drops the waiting messages, and expects the sender to restart at sequence number 1.
   void reset();
   [[nodiscard]] instant next_deadline() const noexcept {
     return waiting_.empty() ? instant_never : waiting_.begin()->second.arrived_at + options_.gap_timeout;

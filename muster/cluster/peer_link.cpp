@@ -19,19 +19,19 @@ namespace muster::cluster {
 namespace {
 
 /// Limits the number of messages that a link holds. The node's actor must be able to turn them all into dead letters
-/// without missing a probe.
+/// quickly enough to still answer the failure detector's pings.
 constexpr std::size_t held_count_max = 200'000;
 /// Spare capacity, so that concurrent senders that have all passed the check for room can all send.
 constexpr std::size_t spare_count = 1024;
 /// Link notices may exceed the link's limits on bytes and messages by this factor.
 constexpr std::size_t notice_factor = 2;
-/// After this many packets the node's actor looks at its other inputs.
+/// Limits the packets that one `flush` writes, so that the node's actor also gets to handle its other inputs.
 constexpr std::size_t packets_per_flush_max = 16;
 /// The backlog at which a guest applies backpressure to its senders. It is half of a member's default `guests::quota`,
 /// so that the member does not stall the link.
 constexpr std::size_t guest_budget_bytes = std::size_t{16} * 1024 * 1024;
-/// The capacity that a guest assumes if a credit reports none. Only members that run 0.6.0 send a guest such a credit,
-/// and they stall its link beyond this many messages.
+/// The mailbox capacity that a guest assumes if a flow control credit reports none. Only members that run 0.6.0 send a
+/// guest such a credit. They stall the guest's link when more than this many of its messages wait.
 constexpr std::uint64_t old_member_capacity = 256;
 
 bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
@@ -41,8 +41,8 @@ bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const act
   return encode_frame({channel::actors, cluster, from.name, from.incarnation.value()}, std::move(payload).take());
 }
 
-/// Derives the epoch from the time, so that a later link between the same two incarnations starts above this link's
-/// last epoch.
+/// Returns a new link's first epoch. It is derived from the time, so that a later link between the same two
+/// incarnations starts above this link's last epoch.
 std::uint64_t first_epoch(instant now) {
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   return static_cast<std::uint64_t>(std::max<std::int64_t>(milliseconds, 0)) + 1;
@@ -169,7 +169,8 @@ peer_link::outcome peer_link::check_room(const actor_address& to) {
         parts.out.held_count() + spare_count > held_count_max) {
       return outcome::full;
     }
-    if (to.path.size() > links::path_bytes_max) return outcome::accepted;  // `tell` fails for another reason
+    // Report room for a path that is too long, so that the sender does not wait: its `tell` fails anyway.
+    if (to.path.size() > links::path_bytes_max) return outcome::accepted;
     links::pace& pace = parts.paces.find_or_add(to.path);
     const bool is_over_budget = parts.paces.backlog_bytes() >= guest_budget_bytes && is_guest_name(setup_.self.name);
     if (is_over_budget ? pace.backlog_bytes() == 0 : pace.has_room()) return outcome::accepted;
@@ -228,7 +229,7 @@ void peer_link::handle_credit(std::string_view path, links::progress credit) {
 }
 
 bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
-  // Only a type that this node knows can be incompatible, which bounds `incompatible_types_`.
+  // `incompatible_types_` cannot grow without limit, because only a type that this node knows can be incompatible.
   return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && incompatible_types_.emplace(name).second;
 }
 

@@ -57,7 +57,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// The messages for this peer that `old_route` has queued at the node's actor.
   struct old_queue {
     std::atomic<std::size_t> waiting_bytes{0};
-    std::atomic<std::size_t> reserved_bytes{0};  ///< the room that they will take in the transport
+    std::atomic<std::size_t> reserved_bytes{0};  ///< the space that these messages will take in the transport's queue
   };
 
   explicit peer_link(setup settings);
@@ -89,11 +89,11 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   // --- readers ---
 
-  /// The outcome of a batch.
+  /// The result of delivering one batch of messages.
   struct delivered {
     std::vector<links::refusal> refusals{};
     std::uint64_t count{0};  ///< the number of messages, not counting link notices
-    bool has_tell{false};    ///< see `link_traffic`
+    bool has_tell{false};    ///< the batch had a user's one-way message; see `link_traffic`
     bool has_request{false};
   };
   /// Returns the packet inside `frame`, or nothing if the frame is not an incoming frame of this link.
@@ -120,12 +120,12 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   struct outgoing_packet {
     shared_frame frame;
-    links::packet header;  ///< for `handle_not_sent`
+    links::packet header;  ///< pass it to `handle_not_sent` if the transport refuses the frame
   };
   struct effects {
     std::vector<outgoing_packet> packets{};
     bool has_more{false};        ///< call `flush` again, unless the transport has refused a packet
-    bool has_losses{false};      ///< call `take_losses`
+    bool has_losses{false};      ///< messages were lost; call `take_losses`
     bool needs_decision{false};  ///< messages wait for `open` or `fall_back`
     bool starts_ticks{false};    ///< call `tick` from now on
     // Only `tick` sets the remaining fields.

@@ -54,7 +54,7 @@ class known_node_pool {
 class peer_table {
  public:
   [[nodiscard]] const known_node* find(std::string_view name) const;
-  /// Finds exactly this incarnation.
+  /// Returns the peer with this name and exactly this incarnation, or null.
   [[nodiscard]] const known_node* find(const actor_node& node) const;
   [[nodiscard]] std::size_t size() const noexcept { return peers_.size(); }
   [[nodiscard]] bool empty() const noexcept { return peers_.empty(); }

@@ -15,7 +15,7 @@ class pending_callback {
     try {
       run();
     } catch (...) {
-      // A destructor has no caller to report the exception to.
+      // Ignore the exception, because a destructor cannot report it.
     }
   }
 

@@ -113,7 +113,8 @@ struct ready {
   std::vector<lost_message> lost_messages;
   registration_news news;
   std::vector<member_event> events;
-  std::vector<member_link> broken_links;  ///< `member::has_broken_link` has become true; comes with `members_changed`
+  /// The members whose `has_broken_link` has just become true. `members_changed` is then set too.
+  std::vector<member_link> broken_links;
   /// The result of `node_core::members()` has changed. Call that function only then, because it copies all members.
   bool members_changed{false};
   std::vector<event> log;

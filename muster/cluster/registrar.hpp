@@ -27,13 +27,15 @@ class registrar {
   explicit registrar(std::shared_ptr<node> node, refusal_handler on_refused = {})
       : node_{std::move(node)}, on_refused_{std::make_shared<const refusal_handler>(std::move(on_refused))} {}
 
-  /// The registration must be new. Fails with `limit_exceeded` or `invalid_argument`, and then changes nothing.
+  /// Adds a registration, which must not exist yet. Fails with `limit_exceeded` or `invalid_argument`, and then changes
+  /// nothing.
   [[nodiscard]] result<void> add(const gossip::shared_text& key, const gossip::entry& entry);
-  /// The registration must have been added. It is harmless to remove one that the node has refused.
+  /// Removes a registration that was passed to `add`. It is harmless to remove one that the node has refused.
   void remove(const gossip::shared_text& key, const gossip::entry& entry);
   /// Call this when the node has joined again and has no registrations.
   void reset() {
-    count_ = std::make_shared<std::atomic<std::int64_t>>(0);  // earlier commits may still change the old counter
+    // Use a new counter, because earlier commits may still change the old one.
+    count_ = std::make_shared<std::atomic<std::int64_t>>(0);
     pending_.clear();
   }
   /// Sends the pending changes to the node, which pushes them to its peers in batches.

@@ -95,8 +95,8 @@ class registrations {
   virtual ~registrations() = default;
 
   [[nodiscard]] virtual actor_node self() const = 0;
-  /// See `gossip::replicator::add` and `remove`. Both work before the node has joined. Once it is leaving, `add` fails
-  /// with `unavailable`.
+  /// `add` and `remove` change this node's registrations, like those of `gossip::replicator`. Both work before the node
+  /// has joined. Once it is leaving, `add` fails with `unavailable`.
   [[nodiscard]] virtual result<bool> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   [[nodiscard]] result<bool> add(std::string_view key, const gossip::entry& entry) {
     return add(gossip::shared_text{key}, entry);

@@ -21,7 +21,7 @@ class rejoiner final : public actor<bool> {
            attachment dependencies, duration delay);
 
   void on_start(context& self) override;
-  /// Gets false when the node has ended, and true when an attempt is due.
+  /// `is_due` is false when the current node has just ended, and true when it is time for the next attempt to rejoin.
   void receive(context& self, bool is_due) override;
 
  private:

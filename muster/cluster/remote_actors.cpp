@@ -40,7 +40,8 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
   auto peer = conversations_.find(node);
   const bool had_conversation = peer != conversations_.end();
   if (had_conversation) peer->second.is_reachable = true;
-  if (had_conversation && is_guest_name(self_.name)) {  // the member may have forgotten this guest meanwhile
+  // A guest resends its watches, because the member may have forgotten the guest meanwhile.
+  if (had_conversation && is_guest_name(self_.name)) {
     for (const auto& [target, state] : peer->second.watches) peer->second.unconfirmed.insert(target);
   }
   if (const auto waiting = pending_watches_.find(node); waiting != pending_watches_.end()) {
@@ -236,7 +237,7 @@ void remote_actors::offer_link(const actor_node& node, instant now) {
 void remote_actors::offer_link(conversations::iterator peer, instant now) {
   conversation& peer_state = peer->second;
   if (peer_state.kind != peer_kind::unknown || std::exchange(peer_state.is_offering, true)) return;
-  if (!peer_state.is_reachable) return;  // `handle_node_up` calls `retry`
+  if (!peer_state.is_reachable) return;  // `handle_node_up` will send the offer, through `retry`
   schedule_retry(peer_state, now + options_.watch_retry);
   send_link_notice(peer, link_notice::offer);
 }
@@ -280,7 +281,7 @@ result<void> remote_actors::handle_link_control(const actor_node& from, byte_vie
 
 result<void> remote_actors::reject_packet(byte_view payload) {
   byte_reader reader{payload.subspan(1)};
-  (void)reader.size();  // the receiver's incarnation
+  (void)reader.size();  // skip the receiver's incarnation
   if (auto packet = links::decode_packet(reader.rest()); !packet) return fail(std::move(packet).error());
   ++counters_.misdirected;
   return {};
@@ -385,7 +386,7 @@ bool remote_actors::is_prefix_watched(std::string_view prefix) const {
 
 void remote_actors::send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient) {
   if (to->second.kind != peer_kind::with_links) return send_without_link(to, std::move(message), std::move(recipient));
-  // The link keeps the order, so the sequence number means nothing.
+  // The link keeps messages in order, so the envelope's sequence number is unused and always 1.
   out_.link_controls.push_back(
       {to->first, encode(actor_envelope{to->first.incarnation.value(), 1, std::move(message)})});
 }

@@ -66,7 +66,7 @@ class remote_actors {
 
   // --- nodes, as node_core knows them ---
 
-  /// A member is new or reachable again.
+  /// Call this when a member has joined or has become reachable again.
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
   void handle_node_removed(const actor_node& node, instant now);
@@ -84,10 +84,11 @@ class remote_actors {
 
   // --- from this node's actors ---
 
-  /// Returns false if the target's node is unknown.
+  /// Sends a message to an actor of another node. Returns false if that node is unknown.
   bool tell(const actor_address& to, std::string_view name, bytes content);
-  /// If `is_known_gone` is true, the watcher is told at once that the watched actor has ended. The caller sets it if,
-  /// for example, that actor's node has been removed or has restarted, or if this node has left the cluster.
+  /// Starts watching a remote actor. If `is_known_gone` is true, the watcher is told at once that the watched actor has
+  /// ended. The caller sets it if, for example, that actor's node has been removed or has restarted, or if this node
+  /// has left the cluster.
   void watch(const death_watch& watcher, bool is_known_gone, instant now);
   void unwatch(const death_watch& watcher, instant now);
   void stop(const actor_address& address, stop_when when);
@@ -104,7 +105,7 @@ class remote_actors {
 
   // --- from other nodes, and timers ---
 
-  /// `from` is a member. Fails if the payload cannot be decoded.
+  /// Handles the payload of an actor frame from the member `from`. Fails if the payload cannot be decoded.
   [[nodiscard]] result<void> handle_payload(const actor_node& from, byte_view payload, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return next_deadline_; }
@@ -125,10 +126,10 @@ class remote_actors {
   struct outgoing_watch {
     bool is_wanted{false};   ///< false: the latest request is an `unwatch`
     std::uint64_t round{0};  ///< numbers the latest request; answers to earlier requests are ignored
-    std::map<actor_incarnation, death_watch> watchers;  ///< by `death_watch::watcher_number`
+    std::map<actor_incarnation, death_watch> watchers;  ///< keyed by `death_watch::watcher_number`
   };
   enum class watched_state : std::uint8_t { alive, ended };
-  /// The state between this incarnation and one incarnation of a peer.
+  /// The state of the messages and watches between this node's incarnation and one incarnation of a peer.
   struct conversation {
     explicit conversation(const options& options)
         : kind{options.has_links ? peer_kind::unknown : peer_kind::old}, inbox{options} {}
@@ -153,10 +154,11 @@ class remote_actors {
   /// The watches on the actors of a node that is not known as a member yet.
   struct pending_watches {
     instant deadline;
-    std::map<std::pair<actor_incarnation, actor_key>, death_watch> watchers;  ///< by watcher and target
+    std::map<std::pair<actor_incarnation, actor_key>, death_watch> watchers;  ///< keyed by watcher and target
   };
 
-  /// Creates a member's conversation on first use, because most pairs of nodes never exchange actor messages.
+  /// Returns the conversation with a member, or `end()` for a non-member. It is created on first use, because most
+  /// pairs of nodes never exchange actor messages.
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
   void send_without_link(conversations::iterator to, actor_message message,

@@ -24,7 +24,8 @@ struct meta_and_roles {
 [[nodiscard]] result<void> check_roles(const meta_and_roles& unpacked);
 
 [[nodiscard]] bytes pack_roles(const meta_and_roles& unpacked);
-/// If `packed` does not end with a list of roles, all of it is returned as meta.
+/// Splits the result of `pack_roles` into meta and roles. If `packed` does not end with a list of roles, all of it is
+/// returned as meta.
 [[nodiscard]] meta_and_roles unpack_roles(byte_view packed);
 
 }  // namespace muster::cluster

@@ -37,7 +37,7 @@ struct roster {
 };
 
 [[nodiscard]] std::string to_text(const roster& content);
-/// Returns nullopt for anything that `to_text` would not write, such as another program's record.
+/// Parses a roster. Returns nullopt for anything that `to_text` would not write, such as another program's record.
 [[nodiscard]] std::optional<roster> parse_roster(std::string_view text);
 
 }  // namespace muster::cluster

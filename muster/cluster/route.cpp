@@ -271,7 +271,8 @@ void frame_receiver::handle_connection_accepted(std::string_view address) {
 }
 
 void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {
-  // Membership, gossip and links recover from lost frames on their own.
+  // Report only actor frames that were sent without a link. Membership, gossip and links recover from lost frames on
+  // their own.
   if (frame->size() > 1 && (*frame)[1] == static_cast<std::uint8_t>(channel::actors) && !is_link_frame(*frame)) {
     (void)state_->tell(node_input::frame_lost{std::string{address}, frame});
   }

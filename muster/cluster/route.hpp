@@ -29,7 +29,8 @@ class route final : public remote_route {
  private:
   /// The link to a member or a guest, or null.
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& peer) const;
-  /// Returns false if the watch's node is gone.
+  /// Starts or cancels a watch of a remote actor. Returns false if this node has ended, or if the actor belongs to a
+  /// guest that is gone.
   bool set_watched(const death_watch& watcher, bool is_wanted) const;
 
   const std::shared_ptr<node_state> state_;
@@ -51,8 +52,8 @@ class frame_receiver final : public transport_receiver {
   void handle_frame_lost(std::string_view address, const shared_frame& frame) override;
   [[nodiscard]] bool wants_pause_after(byte_view frame) const override;
 
-  /// Returns false unless the frame is a valid packet of a current link. The node's core handles and reports all other
-  /// frames.
+  /// Passes the frame to its link, if it is a valid packet of a current link. Otherwise returns false, and the node's
+  /// core handles and reports the frame.
   [[nodiscard]] bool handle_packet(byte_view frame, std::string_view authenticated_name) const;
 
  private:

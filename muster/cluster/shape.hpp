@@ -7,7 +7,7 @@
 /// message/shape_of.hpp generates it, and docs/internals/protocols/messages.md has its grammar.
 namespace muster::cluster {
 
-/// A longer shape is truncated, and the remainder is not compared.
+/// The maximum size of a shape. A longer shape is truncated, and the remainder is not compared.
 inline constexpr std::size_t shape_bytes_max = 4096;
 
 /// Whether a message of either shape can be decoded as the other. Corresponding aggregates and variants may differ only

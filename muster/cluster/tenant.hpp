@@ -67,7 +67,7 @@ struct tenant_lost_tell {
 /// A tenant's metrics, for `node::metrics`. A *slot* is the unit in which work moves between nodes.
 struct tenant_figures {
   std::string_view kind{};  ///< must point to a string literal
-  std::string name{};       ///< if empty, the figures are left out
+  std::string name{};       ///< if empty, the tenant is omitted from the metrics
   std::size_t actors{0};
   std::size_t waiting_messages{0};
   std::uint64_t slots_gained{0};

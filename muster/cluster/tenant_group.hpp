@@ -51,7 +51,8 @@ class tenant_group {
   void hand_over(std::function<void()> on_done);
   /// Ends the lease permanently.
   void end();
-  /// True while the node should stay after `end`, to remove its entry from the arbiter's record.
+  /// True after `end` while the node is still removing its entry from the arbiter's record, and so should not leave
+  /// yet.
   [[nodiscard]] bool is_releasing() const { return arbitration_ && arbitration_->is_releasing(clock_.now()); }
   /// When to call `renew_lease` and `poll_arbitration`.
   [[nodiscard]] instant next_deadline() const {
@@ -65,7 +66,7 @@ class tenant_group {
   [[nodiscard]] arbitration::effects poll_arbitration() { return arbitration_->poll_effects(clock_.now()); }
 
  private:
-  /// Returns true if the lease has ended or a new lease has begun.
+  /// Begins, extends or ends the lease. Returns true if the lease has ended or a new lease has begun.
   bool update_lease();
   void notify_tenants();
   [[nodiscard]] tenant_news with_arbitration(tenant_news update, const std::string& tenant_path) const;

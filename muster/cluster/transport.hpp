@@ -12,8 +12,8 @@
 
 namespace muster::cluster {
 
-/// Each channel has its own connection, so that a bulk transfer does not delay the pings (probes) that check whether a
-/// member is alive.
+/// A class of traffic between two nodes. Each channel has its own connection, so that a bulk transfer does not delay
+/// the pings (probes) that check whether a member is alive.
 enum class channel : std::uint8_t {
   membership,  ///< small, urgent frames: probes and membership updates
   gossip,      ///< bulk data: registrations and full member lists
@@ -43,7 +43,7 @@ class transport_receiver {
   transport_receiver& operator=(const transport_receiver&) = delete;
   virtual ~transport_receiver() = default;
 
-  /// `authenticated_name` is the name in the sender's certificate, or empty without one.
+  /// Handles an incoming frame. `authenticated_name` is the name in the sender's certificate, or empty without TLS.
   virtual void handle_frame(bytes frame, std::string_view authenticated_name) = 0;
   /// Handles a frame from a *line*: a guest's connection, which carries frames in both directions. Send replies to the
   /// address `line`.

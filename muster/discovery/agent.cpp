@@ -46,7 +46,8 @@ void agent::on_drained(context& self) {
     }
     if (gateway.ref.try_tell(std::move(state)) && (!usable || gateway.ref == source_)) usable = gateway.ref;
   }
-  // Switch gateways if a send to `source_` has failed. A gateway stays listed if only this node cannot reach it.
+  // Switch gateways if a send to `source_` has failed. The receptionist's listing does not show that failure if only
+  // this node cannot reach the gateway.
   if (usable && usable != source_) switch_gateway(usable);
 }
 
@@ -143,7 +144,7 @@ void agent::handle(context&, listing_part& part) {
   } else if (part.index == whole.index && part.offset == whole.instances.size()) {
     whole.instances.insert(whole.instances.end(), part.instances.begin(), part.instances.end());
   } else {
-    return;  // a part is lost, and the next `agent_state` asks again
+    return;  // A part was lost. The next `agent_state` requests the listing again.
   }
   if (whole.instances.size() != whole.total) return;
   service.index = whole.index;

@@ -21,7 +21,7 @@ struct agent_call {
   enum class verb : std::uint8_t { offer, withdraw, subscribe, wake, unsubscribe, repeat };
   verb what{};
   any_ref user{};
-  service_instance instance{};  ///< only `offer` needs more than the name
+  service_instance instance{};  ///< the instance to offer; the other verbs use only its name
   actor_ref<service_listing> subscriber{};
 };
 
@@ -53,7 +53,7 @@ class agent final : public actor<agent_message> {
     std::optional<std::vector<service_instance>> shown;
     std::uint64_t index{0};  ///< the index of the last listing from `source_`, or 0
     listing_part arriving;
-    bool is_awaited{false};  ///< from a call of `handle::wake` until a listing has an instance
+    bool is_awaited{false};  ///< true from a call of `handle::wake` until a listing has an instance
   };
 
   void handle(context& self, agent_call& call);
@@ -64,7 +64,7 @@ class agent final : public actor<agent_message> {
   void add_offer(context& self, agent_call& call);
   void add_subscription(context& self, const agent_call& call);
   void await(const std::string& name);
-  /// An empty name matches all services.
+  /// Removes the owner's offers for the service `name`. An empty name matches all services.
   void drop_offers(const any_ref& owner, std::string_view name);
   void drop_subscriptions(const any_ref& subscriber, std::string_view name);
 

@@ -28,7 +28,7 @@ class handle {
 
   /// Registers `instance` for as long as `owner` lives, and replaces the owner's offer with the same name and id. If
   /// the handle works through replicas, the default address is this node's, and the default id is `NODE:PORT`. Fails
-  /// with `invalid_argument`.
+  /// with `invalid_argument` if `owner` is null or the instance is invalid.
   [[nodiscard]] result<void> try_offer(const any_ref& owner, service_instance instance) const;
   /// Like `try_offer`, but throws `refused`.
   void offer(const any_ref& owner, service_instance instance) const;

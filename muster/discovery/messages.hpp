@@ -48,10 +48,12 @@ struct agent_state {
   /// The services that the agent follows through this gateway. Maps each lower-case name to the index of the agent's
   /// latest listing, or to 0.
   std::map<std::string, std::uint64_t> followed{};
-  std::vector<std::string> awaited{};  ///< those of `followed` that the replica should start if they sleep
+  /// The followed services that the replica should start on demand if they are not running.
+  std::vector<std::string> awaited{};
 };
 
-/// Each replica in a cluster registers its gateway under this key once it serves.
+/// The receptionist key under which each replica in a cluster registers its gateway, once the replica is ready to
+/// answer.
 [[nodiscard]] inline service_key<agent_state> gateway_key() { return service_key<agent_state>{"muster.gateway"}; }
 
 }  // namespace muster::discovery

@@ -38,7 +38,9 @@ bool dispatcher::handle_ended(const actor_ended& notice) {
 
 void dispatcher::send_backlogs(state& locked, message_queue& finished) const {
   if (locked.backlogs.empty()) return;
-  std::size_t budget = 8192;  // limits how long senders wait for the lock; the next flush comes within 10 ms
+  // Send only this many messages per call, so that senders do not wait long for the lock. The next flush comes within
+  // 10 ms.
+  std::size_t budget = 8192;
   const auto cluster_route = setup_.kernel->route();
   const instant now = setup_.kernel->executor().now();
   for (auto& [key, left] : locked.backlogs) {
@@ -76,7 +78,8 @@ void dispatcher::settle_backlogs(state& locked) const {
         actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
     for (waiting_message& entry : left.messages) {
       entry.deadline = deadline;
-      entry.was_local = is_own != is_local;  // without a successor, the actor starts here once more
+      // If no other host takes over the key, this flag makes the actor start on this node once more.
+      entry.was_local = is_own != is_local;
     }
     if (!left.messages.empty()) {
       message_queue& queue = locked.waiting[key];

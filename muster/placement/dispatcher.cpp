@@ -38,7 +38,7 @@ bool dispatcher::state::is_direct(const key_endpoint& to) const {
   return table.local()[to.slot()] && !waiting.contains(to.key()) && !table.keeper_of(to.hashed_key());
 }
 
-bool dispatcher::state::is_hopeless(const key_endpoint& to) const {
+bool dispatcher::state::is_unroutable(const key_endpoint& to) const {
   return refuses == refusal::unroutable && !table.local()[to.slot()] && table.remote_owner(to.slot()) == nullptr &&
          !table.keeper_of(to.hashed_key()) && !table.is_leaving(to.hashed_key());
 }
@@ -171,15 +171,15 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
 
 tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item, bytes& encoded,
                                        message_queue& finished) const {
-  if (locked.is_closed || (has_waiting_sender(*item) && locked.is_hopeless(to))) return tell_outcome::stopped;
+  if (locked.is_closed || (has_waiting_sender(*item) && locked.is_unroutable(to))) return tell_outcome::stopped;
   const auto host = locked.table.keeper_of(to.hashed_key());
   const bool is_local = locked.table.local()[to.slot()];
   if (host && host->node != nullptr && item->sender() != nullptr && *item->sender() == *host->node) {
     add_to_backlog(locked, to, std::move(item), std::move(encoded));
     return tell_outcome::accepted;
   }
-  // Another node forwards a message for a kept key only if the key's actor needs it. The exception is a slot that has
-  // reopened here.
+  // A kept key's actor is still finishing its work on this node. Another node forwards a message for such a key only if
+  // the actor needs that message, so deliver it. This does not apply if the key's slot has become local again.
   const bool is_needed_here =
       host && host->node == nullptr && !is_local && item->is_forwarded() && locked.table.is_leaving(to.hashed_key());
   if (!locked.waiting.contains(to.key())) {
@@ -244,7 +244,7 @@ dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& no
   locked.recipient.node = node;
   locked.recipient.path.assign(setup_.path).append(1, '/').append(key);
   locked.recipient.incarnation = any_incarnation;
-  // A request that its caller has withdrawn expires at the next flush.
+  // Do not send a request that its caller has withdrawn. It stays in the queue, and expires at the next flush.
   if (item.request && !item.request->try_take()) return std::nullopt;
   const auto outcome = cluster_route->tell(locked.recipient, encoded_message{item, encoded});
   if (outcome) {
@@ -289,8 +289,8 @@ bool dispatcher::try_finish_first(state& locked, message_queue& queue, message_q
     outcome = first.was_local && locked.table.is_leaving(first.to->hashed_key())
                   ? deliver_to_leaving(locked, *first.to, first.item, first.encoded)
                   : try_send(locked, *first.to, first.item, first.encoded);
-    // Backpressure must not expire a guest's message. A member's message would already be in the mailbox, which has no
-    // time limit.
+    // Extend the deadline of a guest's message that waits only because of backpressure. A member's message would
+    // already be in the receiver's mailbox, where it could wait without a time limit.
     if (!outcome && first.item->is_from_guest() && locked.table.remote_owner(first.to->slot()) != nullptr) {
       first.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
     }
@@ -302,7 +302,8 @@ bool dispatcher::try_finish_first(state& locked, message_queue& queue, message_q
 
 void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
   const instant now = setup_.kernel->executor().now();
-  // Extend the deadlines during a handoff, which always finishes, however long a handler or a backlog takes.
+  // Do not let messages expire while their actor is being handed off. A handoff always finishes, but a slow handler or
+  // a large backlog can make it take long.
   if (!queue.empty() && now >= queue.front().deadline && locked.table.keeper_of(queue.front().to->hashed_key())) {
     for (waiting_message& entry : queue)
       entry.deadline = actor_kernel::deadline_after(now, setup_.options.waiting_timeout);
@@ -312,7 +313,7 @@ void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue&
   if (queue.empty()) return;
   const key_endpoint& to = *queue.front().to;
   if (const auto host = locked.table.keeper_of(to.hashed_key())) return flush_needed(locked, *host, queue, finished);
-  if (!locked.is_hopeless(to)) return;
+  if (!locked.is_unroutable(to)) return;
   for (auto next = queue.begin(); next != queue.end();) {
     const auto entry = next++;
     if (has_waiting_sender(*entry->item)) finish(locked, queue, entry, tell_outcome::stopped, finished);
@@ -327,7 +328,7 @@ bool dispatcher::is_needed(const keeper& host, const waiting_message& entry) noe
 void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const {
   if (host.node == nullptr && !locked.table.is_leaving(queue.front().to->hashed_key())) return;
 
-  std::map<std::uint64_t, const waiting_message*> last_needed;  // by sender
+  std::map<std::uint64_t, const waiting_message*> last_needed;  // each sender's last needed message
   for (const waiting_message& entry : queue) {
     if (is_needed(host, entry)) last_needed[entry.sender] = &entry;
   }

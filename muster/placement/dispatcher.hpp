@@ -43,8 +43,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Which requests this node rejects while it is leaving the cluster and knows no other host.
   enum class refusal : std::uint8_t {
     none,
-    outsiders,   ///< requests from outside any actor, so that the actors can become idle
-    unroutable,  ///< also requests that would have to wait for a host
+    outsiders,   ///< reject requests from outside any actor, so that the actors can become idle
+    unroutable,  ///< also reject requests that would have to wait for a host
   };
 
   explicit dispatcher(region_setup fixed_setup) : setup_{std::move(fixed_setup)} {}
@@ -78,7 +78,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   // --- for the messages of guests (guest_queues.cpp) ---
 
-  /// Holds `mark` until the messages that are now waiting for this key have left the queue, and then destroys it.
+  /// Holds a guest's flow control mark until the messages that are now waiting for this key have left the queue, and
+  /// then destroys it, which gives the guest new credit.
   void queue_mark(std::string_view key, std::unique_ptr<actor_kernel::envelope> mark);
   /// Like `flush`, but only for the guests' messages at the front of one key's queue. They are already encoded, so no
   /// user code runs.
@@ -105,16 +106,18 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   void set_refusal(refusal wanted);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
-  /// Rebuilds the list of kept keys. It has the earlier keys that are still needed, and the keys of the running actors
-  /// in as many `stopping` slots as `count_max` allows. Afterwards only the listed keys of those slots count as
+  /// Rebuilds the list of kept keys, whose actors stay on this node to finish their work although their slots move. The
+  /// new list has the earlier keys that are still needed. It also has the keys of the running actors in the `stopping`
+  /// slots, for as many slots as fit within `count_max` keys. Afterwards only the listed keys of those slots count as
   /// leaving.
   [[nodiscard]] kept_keys review_kept(const slot_set& stopping, std::size_t count_max);
   void stop_stalled(const actor_kernel::stop_schedule& times);
   /// True if the singleton should start here: its slot is local, and it runs neither here nor on its previous host.
   [[nodiscard]] bool lacks_singleton() const;
-  /// Returns the new actor, or null if the singleton may not run on this node.
+  /// Starts the singleton. Returns the new actor, or null if the singleton may not run on this node.
   [[nodiscard]] any_ref start_singleton();
-  /// Returns true if the actor has failed at its start.
+  /// Removes an actor that has ended, and moves its unhandled messages to its backlog. Returns true if the actor had
+  /// failed to start.
   bool handle_ended(const actor_ended& notice);
   void stop_idle();
   /// Sends the waiting messages that have a route now, and turns those that have waited too long into dead letters.
@@ -131,8 +134,10 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::uint64_t sender{0};  ///< the sending actor's incarnation, `other_nodes`, or 0 outside any actor
     bool was_local{false};    ///< the message was meant for a local actor when it was queued
     std::optional<dead_letter_reason> failure{};  ///< set if the message left the queue without being sent
-    bool is_exempt{false};  ///< exempt from the queue's limits: part of a backlog, or under a guest's quota
-    std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};  ///< see `queue_mark`
+    /// True if the queue's limits do not apply, because the message is part of a backlog or counts against a guest's
+    /// quota.
+    bool is_exempt{false};
+    std::vector<std::unique_ptr<actor_kernel::envelope>> marks{};  ///< guests' flow control marks; see `queue_mark`
   };
   using message_queue = std::list<waiting_message>;
 
@@ -165,7 +170,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     /// True if new messages for the key go straight to its actor on this node.
     [[nodiscard]] bool is_direct(const key_endpoint& to) const;
     /// True if requests for the key are refused because no actor will take them before this node has left.
-    [[nodiscard]] bool is_hopeless(const key_endpoint& to) const;
+    [[nodiscard]] bool is_unroutable(const key_endpoint& to) const;
     /// True if only backpressure from the owning node can delay a guest's message for the key.
     [[nodiscard]] bool is_paced(const key_endpoint& to) const;
   };
@@ -193,13 +198,14 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] bool try_finish_first(state& locked, message_queue& queue, message_queue& finished) const;
   /// Sends or expires the messages of `queue` that need not wait any more. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
-  /// Like `flush_queue`, but only for the asks that the actor of a kept key needs.
+  /// Like `flush_queue`, for a key whose actor is still finishing its work on its old host. Sends only the asks that
+  /// this actor needs, and their senders' earlier messages.
   void flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const;
   [[nodiscard]] static bool is_needed(const keeper& host, const waiting_message& entry) noexcept;
   static void finish(state& locked, message_queue& queue, message_queue::iterator done,
                      actor_kernel::tell_outcome outcome, message_queue& finished);
 
-  // In backlogs.cpp.
+  // The next four functions are defined in backlogs.cpp.
   static void add_to_backlog(state& locked, key_endpoint& to, erased_message_ptr item, bytes encoded);
   void send_backlogs(state& locked, message_queue& finished) const;
   /// Moves each backlog that is no longer being transferred to the front of its key's waiting messages.
@@ -212,7 +218,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;
-  /// A lock-free hint for each slot. It saves one lock acquisition when a message goes to another node.
+  /// For each slot, a lock-free hint whether the slot is local. It saves one lock acquisition when a message goes to
+  /// another node.
   std::array<std::atomic<bool>, slots_max> may_be_local_{};
   std::atomic<bool> has_guest_traffic_{true};  // while true, `try_deliver` skips its check for guests
 };

@@ -35,12 +35,12 @@ class erased_message : public actor_kernel::envelope {
   }
   /// True if another member has routed the message to this node. A guest's messages count as this node's own.
   [[nodiscard]] bool is_forwarded() const noexcept { return sender() != nullptr && !is_from_guest(); }
-  /// See `undecoded_message::report_undelivered`.
+  /// Tells the sending node that the message was not delivered. Does nothing for a local message.
   virtual void report_undelivered() const {}
-  /// Runs the user's codec.
+  /// Encodes the message with the user's codec.
   [[nodiscard]] bytes to_bytes();
 
-  /// Lets the message enter even a full mailbox. For messages that were accepted earlier, and then had to wait.
+  /// Lets the message enter even a full mailbox. Use it for messages that were accepted earlier, and then had to wait.
   void grant_credit() noexcept { has_credit_ = true; }
   [[nodiscard]] bool has_credit() const noexcept final { return has_credit_; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The

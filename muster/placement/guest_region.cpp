@@ -81,7 +81,7 @@ void guest_region::handle(context& /*self*/, proxy_status& received) {
   if (proxy_) attachment_ = attachment::confirmed;
   status_.reachable = std::move(received.reachable);
   status_.dead = std::move(received.dead);
-  fail_stranded_asks();  // before `hosts` is updated, because the asks went to the previous hosts
+  fail_stranded_asks();  // Do this before `hosts` is updated, because the asks went to the previous hosts.
   status_.hosts = std::move(received.hosts);
 }
 
@@ -116,7 +116,9 @@ void guest_region::drop_proxy(context& self) {
   dispatcher_->set_routes({});
   const slot_set told = dispatcher_->take_told_slots();
   if (std::exchange(attachment_, attachment::none) == attachment::refused) return;
-  if (departure_.guard && told.none() && dispatcher_->waiting_count() == 0) return;  // the proxy watches this actor
+  // A leaving guest with nothing to confirm or send need not detach: the proxy watches this actor, and notices when it
+  // stops.
+  if (departure_.guard && told.none() && dispatcher_->waiting_count() == 0) return;
   detaching_.emplace(member, told);
   send_request(member, /*detaches=*/true);
 }

@@ -37,7 +37,7 @@ class guest_region final : public actor<guest_region_message> {
   enum class attachment : std::uint8_t {
     none,  ///< there is no proxy, or it has not answered yet
     confirmed,
-    refused,  ///< the proxy runs 0.6.0, which routes messages but knows no `proxy_request`
+    refused,  ///< the proxy runs 0.6.0, which routes messages but does not support `proxy_request`
   };
   struct departure {
     std::shared_ptr<void> guard;  ///< the guest cannot leave while this is held
@@ -50,7 +50,7 @@ class guest_region final : public actor<guest_region_message> {
   void handle(context& self, const cluster::path_answer& answer);
   void handle(context& self, proxy_status& received);
   void handle(context& self, guest_retry);
-  /// Asks these members whether they have the region.
+  /// Asks the gateway, or all other members, whether they have this region and so can be the proxy.
   void ask(const context& self, circle asked) const;
   void send_request(const actor_node& member, bool detaches) const;
   void drop_proxy(context& self);

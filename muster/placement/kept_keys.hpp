@@ -21,12 +21,13 @@ struct kept_key {
   friend bool operator==(const kept_key&, const kept_key&) = default;
 };
 
-/// Sorted by hash, without duplicates.
+/// A list of kept keys, sorted by hash and without duplicates.
 using kept_keys = std::vector<kept_key>;
 
-/// Sorts the keys. Of those with the same hash, it keeps the one that serves the most asks.
+/// Sorts the keys by hash and removes duplicates. Among duplicates, it keeps the key whose `needed_depth` admits the
+/// most asks.
 [[nodiscard]] kept_keys sorted(std::vector<kept_key> keys);
-/// Returns null if the key is not kept.
+/// Returns the entry of `keys` with this hash, or null.
 [[nodiscard]] const kept_key* find_kept(const kept_keys& keys, key_hash hash) noexcept;
 [[nodiscard]] slot_set slots_of(const kept_keys& keys) noexcept;
 

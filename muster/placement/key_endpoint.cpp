@@ -73,7 +73,8 @@ tell_outcome key_endpoint::send(erased_message_ptr& item, on_refusal refusal_mod
 }
 
 tell_outcome key_endpoint::report(tell_outcome outcome, const actor_kernel::envelope& item, on_refusal refusal_mode) {
-  // A link's refusal cannot express these two causes, so the ask is failed here.
+  // The link protocol has no code for rejecting a message as `overloaded` or `too_large`. So in these cases, fail the
+  // ask from here.
   const bool fails_ask =
       outcome == tell_outcome::overloaded || (outcome == tell_outcome::too_large && item.is_encoded && item.request);
   if (fails_ask || refusal_mode == on_refusal::dead_letter) reject(item, actor_kernel::reason_of(outcome));

@@ -77,7 +77,7 @@ class key_endpoint final : public actor_kernel::endpoint, public cluster::forwar
   /// The slot that the key hashes to. Each slot is assigned to a node, which runs the slot's actors (slots.hpp).
   [[nodiscard]] std::size_t slot() const noexcept { return slot_of(key_hash_); }
   [[nodiscard]] key_hash hashed_key() const noexcept { return key_hash_; }
-  /// See `actor_kernel::reject`.
+  /// Turns `item` into a dead letter, and fails its ask if it is a request. See `actor_kernel::reject`.
   void reject(const actor_kernel::envelope& item, dead_letter_reason reason);
 
  private:

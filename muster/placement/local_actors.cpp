@@ -9,7 +9,8 @@ namespace muster::placement {
 
 namespace {
 
-/// Most actors empty their mailboxes within this time, which is quicker than handing the messages over.
+/// How long a leaving actor keeps handling its queued messages before it passes the rest to its next host. Most actors
+/// empty their mailboxes within this time, which is quicker than transferring the messages.
 constexpr duration backlog_time = std::chrono::milliseconds{10};
 
 }  // namespace
@@ -36,7 +37,8 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
   if (found == actors.end()) {
-    // Only `region_actor` starts the singleton in this case, because it limits the rate of restarts.
+    // A message does not start a singleton that stays on this node. Only `region_actor` does that, because it limits
+    // the rate of restarts.
     if (setup_.kind == layout::singleton && stay == tenure::stays) return std::nullopt;
     if (size_ >= setup_.options.entities_max) {
       setup_.record_refusal(request_outcome::mailbox_full);
@@ -54,7 +56,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   found->second.idle_sweeps = 0;
   const auto outcome = found->second.actor->offer(item);
   if (stay == tenure::leaves) found->second.rules.advance(*found->second.actor, leaving_stage(to.slot()));
-  // The actor may have stopped since the check above. Then the message is for its successor.
+  // The actor may have stopped since the check above. Then the message must wait for the key's next actor.
   return outcome == actor_kernel::tell_outcome::stopped ? std::nullopt : std::optional{outcome};
 }
 
@@ -134,7 +136,8 @@ void local_actors::advance_leaving(std::size_t slot) {
   for (auto& [key, actor_entry] : by_slot_[slot]) {
     if (!actor_entry.is_leaving()) continue;
     actor_entry.rules.advance(*actor_entry.actor, due);
-    // Each coroutine gets the full `handover_timeout`.
+    // If another host takes over, count the timeout from the start of the actor's latest coroutine, so that each
+    // coroutine gets the full `handover_timeout`.
     const instant since =
         std::max(leaving_since_[slot], has_successor_ ? actor_entry.rules.last_begun_at() : instant::min());
     if (now - since < setup_.options.handover_timeout || std::exchange(actor_entry.is_overdue, true)) continue;

@@ -33,10 +33,11 @@ class local_actors {
   /// Sets whether another host would take over the messages that a leaving actor has not handled.
   void set_has_successor(bool has_successor) noexcept { has_successor_ = has_successor; }
 
-  /// An actor *leaves* if its slot has closed. It finishes its work, and stops as soon as it has none.
+  /// Whether an actor stays on this node. An actor *leaves* if this node is giving up its slot. It then finishes its
+  /// work, and stops as soon as it has none.
   enum class tenure : std::uint8_t { stays, leaves };
 
-  /// Call it before `deliver`.
+  /// Sets the function that passes `item` to the actor's handler. Call it before `deliver`.
   void prepare(erased_message& item) const noexcept { item.set_deliver_function(factory_.deliver); }
   /// Passes the message to the actor for `to.key()`. An entity that is not running is started first, and so is
   /// a singleton that `leaves`. The actor owns `item` if the outcome is `accepted`. Returns nullopt if the caller
@@ -44,7 +45,8 @@ class local_actors {
   /// actor is stopping.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, actor_kernel::envelope& item,
                                                                   tenure stay);
-  /// Returns the new actor, or null if the key already has an actor or no actor can start now.
+  /// Starts an actor for the key. Returns the new actor, or null if the key already has an actor or no actor can start
+  /// now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key, tenure stay = tenure::stays);
   struct remains {
     bool has_failed_to_start{false};
@@ -54,11 +56,12 @@ class local_actors {
   /// The actor for `to.key()`, or null.
   [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
 
-  /// Makes the slot's actors leave. Returns true if all have already ended. Call it or `list_leaving` repeatedly: they
-  /// advance each actor's `residence`, and end the wait for its coroutines after `handover_timeout`.
+  /// Asks the slot's actors to finish their work and stop. Returns true if all have already ended. Until then, call
+  /// this function or `list_leaving` repeatedly. Both move each actor to the next stage of its handoff (`residence`),
+  /// and stop waiting for its coroutines after `handover_timeout`.
   [[nodiscard]] bool stop_all(std::size_t slot);
   void list_leaving(std::size_t slot, std::vector<kept_key>& keys);
-  /// See `life_driver::stop_when_stalled`.
+  /// Makes the slot's actors stop if their coroutines stall. See `life_driver::stop_when_stalled`.
   void stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const;
   void stop_idle(std::size_t slot);
 
@@ -92,7 +95,7 @@ class local_actors {
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
   slot_set all_leaving_;                                    // slots in which every actor is leaving
-  std::vector<instant> leaving_since_;                      // by slot
+  std::vector<instant> leaving_since_;                      // for each slot, when its actors began to leave
   bool has_successor_{false};
   std::size_t size_{0};
   std::uint64_t lost_coroutines_{0};

@@ -22,7 +22,8 @@ struct placement_options {
   /// The maximum number of messages that wait on this node for their actor to move or start. The messages for one
   /// entity may use at most half of this limit.
   std::size_t waiting_max{10'000};
-  std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on those messages' encoded size
+  /// The limit on the total encoded size of the waiting messages.
+  std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};
   /// A message that has waited this long becomes a dead letter, unless its actor is still leaving a node.
   duration waiting_timeout{std::chrono::seconds{30}};
   /// How long a handoff waits for each coroutine. If no other host takes over, it is also how long the actors of a
@@ -34,7 +35,7 @@ struct placement_options {
   /// The maximum number of entities on this node. Messages that would start more are refused.
   std::size_t entities_max{1'000'000};
 
-  /// Mailbox, supervision, threads and shedding of each actor. `actors.name` is ignored.
+  /// The mailbox, supervision, thread and load shedding options of each actor. `actors.name` is ignored.
   spawn_options actors{};
 };
 

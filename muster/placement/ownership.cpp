@@ -160,7 +160,8 @@ void ownership::close_slots(const slot_set& desired, const slot_set& contested) 
     open_ |= closing_ & ~contested;
     closing_ &= contested;
   }
-  // The messages that wait for a kept key must be delivered before their slot moves again.
+  // Do not close a slot that still has a kept key on any node. The messages that wait for that key must be delivered
+  // before the slot moves again.
   to_close &= ~kept_slots_;
   for (const auto& [node, other] : peers_) to_close &= ~other.kept_slots;
   if (to_close.any()) close_version_ = version_ + 1;
@@ -223,8 +224,9 @@ std::vector<std::string> ownership::awaited_peers() const {
 }
 
 kept_keys ownership::kept_for_routing(const peer& keeper) const {
-  // To preserve their order, keep sending all messages for `early_slots` to the new owner. It forwards those that a
-  // kept actor needs.
+  // Do not treat the keys in `early_slots` as kept. This node may already have sent their messages to the slot's new
+  // owner, and must keep using that route to preserve their order. The new owner forwards the messages that a kept
+  // actor needs.
   const slot_set through_owner = keeper.early_slots & ~(open_ | closing_);
   kept_keys keys = keeper.announced.kept;
   std::erase_if(keys, [&](const kept_key& key) { return through_owner[slot_of(key.hash)]; });

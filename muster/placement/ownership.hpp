@@ -42,12 +42,14 @@ class ownership {
 
   /// To be *admitted* (allowed to be a host) for the first time, this node must see this many members, itself included.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
-  /// A second minimum of members for being admitted. It applies only while no peer is a host yet.
+  /// Sets another minimum number of members that this node must see before it may become a host. Unlike
+  /// `set_members_min`, this minimum applies only while no peer is a host yet.
   void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
   /// Call it when other nodes may have formed a second cluster unnoticed. This node must then be admitted anew, and the
   /// minimum from `set_first_host_members_min` applies again.
   void suspect_second_cluster() noexcept { waives_first_host_min_ = is_admitted_ = false; }
-  /// `possible_owners` come from an arbiter. They are peers even if they are silenced or are not members.
+  /// Updates the peers from the member list. `possible_owners` are the nodes that an arbiter lists. They count as peers
+  /// even if they are silenced or are not members.
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced,
                       const std::set<actor_node>& possible_owners = {});
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
@@ -83,7 +85,8 @@ class ownership {
   [[nodiscard]] bool is_confirmed_by_reachable(std::uint64_t version) const;
   /// True if all reachable peers have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
-  /// True if all messages that reachable peers have sent because of an earlier list of kept keys have arrived.
+  /// True if the list of kept keys may change again, because all reachable peers have confirmed the current list. Any
+  /// messages that they sent because of an earlier list have then arrived.
   [[nodiscard]] bool may_change_kept() const { return is_confirmed_by_reachable(kept_version_); }
   [[nodiscard]] bool has_lingering_actors() const noexcept { return stopping_.any() || !kept_.empty(); }
   [[nodiscard]] bool has_local_slots() const noexcept { return (open_ | closing_).any(); }
@@ -108,8 +111,8 @@ class ownership {
     std::uint64_t confirmed{0};  ///< the latest version of this node's status that the peer has confirmed
     announcement announced{};
     slot_set kept_slots{};  ///< the slots of `announced.kept`
-    /// The slots that were already yielded in the peer's first status. This node may already have sent messages to
-    /// their next owner.
+    /// The slots that the peer had already yielded (released, except for its kept keys) in the first status that this
+    /// node got from it. This node may already have sent messages to the next owner of these slots.
     slot_set early_slots{};
 
     [[nodiscard]] slot_set contested() const noexcept { return announced.claimed & ~announced.yielded; }
@@ -134,10 +137,12 @@ class ownership {
   const layout kind_;
   std::size_t members_min_{0};
   std::size_t first_host_members_min_{0};
-  bool was_admitted_{false};           // `is_admitted_` has been true before, so `members_min_` does not apply
-  bool waives_first_host_min_{false};  // set by an admission, cleared by `suspect_second_cluster`
+  bool was_admitted_{false};  // `is_admitted_` has been true before, so `members_min_` does not apply
+  // True if `first_host_members_min_` no longer applies. An admission sets it, and `suspect_second_cluster` clears it.
+  bool waives_first_host_min_{false};
   actor_node self_;
-  std::map<actor_node, peer> peers_;  // the other members, except silenced ones; and the possible owners
+  // The other members that are not silenced, and the nodes that the arbiter lists as possible owners.
+  std::map<actor_node, peer> peers_;
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   offer offer_{offer::none};

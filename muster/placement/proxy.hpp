@@ -27,7 +27,7 @@ class proxy {
 
   /// Call this with the detaching guests that have no message left here. Returns true if `core` has a new status.
   [[nodiscard]] bool detach(const std::set<actor_node>& released, ownership& core);
-  /// Returns the statuses to send.
+  /// Returns the statuses to send, each with the guest that receives it.
   [[nodiscard]] std::vector<std::pair<actor_node, proxy_status>> poll_effects(const ownership& core);
 
   [[nodiscard]] bool has_attached_guests() const { return has(stage::attaching) || has(stage::attached); }

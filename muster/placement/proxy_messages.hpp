@@ -27,7 +27,7 @@ struct proxy_status {
   static constexpr bool skips_dead_letter = true;
 
   actor_node from{};
-  /// The answer to `detaches`: the guest's messages have reached the hosts.
+  /// Confirms the guest's request to detach: all of its messages have reached the hosts.
   bool is_detached{false};
   std::set<actor_node> hosts{};
   std::set<actor_node> reachable{};

@@ -22,9 +22,10 @@ constexpr std::chrono::milliseconds retry_interval{200};
 constexpr std::chrono::seconds restart_interval{1};
 constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
-/// Most actors stop within this time. The slower ones become kept keys, whose list is rebuilt at this interval.
+/// How often the list of kept keys is rebuilt during a handoff. Most actors stop within this time. The keys of slower
+/// actors stay on this node, so that the rest of their slots can move.
 constexpr std::chrono::milliseconds review_interval{10};
-/// How long a proxy that is stopping waits for unresponsive guests.
+/// How long a leaving member waits for unresponsive guests that use it as their proxy.
 constexpr std::chrono::milliseconds guests_timeout{500};
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
 
@@ -92,7 +93,8 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
     dispatcher_->take_guest_traffic();
     self.after(guests_timeout, region_timer::guests_wait);
   }
-  if (update.members->phase == cluster::phase::ended) departure_ = departure::none;  // it may join a cluster again
+  // The node has left. Reset the stage, because the actor system may join a cluster again.
+  if (update.members->phase == cluster::phase::ended) departure_ = departure::none;
   dispatcher_->set_paces_guests(departure_ == departure::none);
 }
 
@@ -124,7 +126,7 @@ void region_actor::begin_settling(context& self) {
   departure_ = departure::settles;
   self.cancel(handover_.timer);
   auto& times = stop_times_.emplace(setup_.kernel->stop_times());
-  // End the settling early, to leave time for the handoff.
+  // Shorten the wait for this node's unfinished work, to leave time for the handoff.
   times.settled_by = actor_kernel::deadline_after(times.patient_until, times.stall_time);
   actor_kernel::settle(setup_.kernel, times, actor_kernel::placed_actors::included,
                        [region = self.self()] { region.tell(node_settled{}); });
@@ -214,7 +216,7 @@ void region_actor::handle(context& self, const actor_ended& notice) {
   failed_starts_ = has_failed_to_start ? failed_starts_ + 1 : 0;
   if (failed_starts_ < failed_starts_max) return;
   failed_starts_ = 0;
-  stands_aside_until_ = self.now() + restart_interval;
+  hosting_paused_until_ = self.now() + restart_interval;
   self.write(
       event{severity::warning, "not_hosting"}
           .with("name", setup_.name)
@@ -265,10 +267,10 @@ void region_actor::handle(context& self, region_timer timer) {
 void region_actor::on_drained(context& self) {
   if (!proxy_.has_attached_guests()) begin_departure(self);
   if (has_factory_ && request_lease_) std::exchange(request_lease_, nullptr)();
-  if (stands_aside_until_ <= self.now() && !core_.has_other_hosts()) stands_aside_until_.reset();
+  if (hosting_paused_until_ <= self.now() && !core_.has_other_hosts()) hosting_paused_until_.reset();
   // If the node has no quorum, its lease (the right to run actors) will expire, which stops the actors abruptly. So
   // give the actors up now, while they can still stop gracefully.
-  const bool wants_to_host = has_factory_ && !is_leaving() && has_quorum_ && !stands_aside_until_;
+  const bool wants_to_host = has_factory_ && !is_leaving() && has_quorum_ && !hosting_paused_until_;
   core_.set_offer(wants_to_host ? offer_ : ownership::offer::none);
   advance_departure(self);
   while (apply(self, core_.poll_effects()) || serve_guests(self)) {
@@ -385,7 +387,8 @@ void region_actor::warn_of_obstacle(context& self) {
 }
 
 bool region_actor::has_handed_over(instant now) const {
-  // This node may turn out to be the only host, and its open work may need the actors.
+  // Do not leave while this node is still learning about the other members. It may turn out to be the only host, and
+  // its unfinished work may need the actors.
   if (has_factory_ && is_gathering() && members_->phase == cluster::phase::joined && !core_.has_other_hosts()) {
     return false;
   }

@@ -65,14 +65,16 @@ class region_actor final : public actor<region_message> {
   void update_host_conditions(context& self, const cluster::tenant_news& update);
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
-  /// Returns true if serving the guests gave `core_` new input.
+  /// Forwards the messages of detaching guests, and sends the guests their `proxy_status`. Returns true if that gave
+  /// `core_` new input.
   bool serve_guests(context& self);
   void begin_departure(context& self);
   void start_handover_timer(context& self);
   void begin_settling(context& self);
   void begin_handover(context& self);
   void advance_departure(context& self);
-  /// Returns true if it has given `core_` a new list of kept keys.
+  /// Rebuilds the list of kept keys if that is due, and otherwise schedules it if necessary. Returns true if `core_`
+  /// has got a new list.
   bool review_kept(context& self, const slot_set& stopping);
   void warn_of_destroyed_coroutines(context& self);
   void warn_if_stalled(context& self);
@@ -118,7 +120,7 @@ class region_actor final : public actor<region_message> {
   std::size_t failed_starts_{0};  // the singleton's consecutive failures to start
   // Set while this node leaves the singleton to other hosts, after repeated failures to start it. The node offers to
   // host again when this time has passed and no other host is left.
-  std::optional<instant> stands_aside_until_;
+  std::optional<instant> hosting_paused_until_;
   std::shared_ptr<const cluster::member_snapshot> members_;  // null before the first `tenant_news`
   ownership::offer offer_{ownership::offer::always};         // applies only while this node is able to host
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds

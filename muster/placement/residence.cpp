@@ -49,15 +49,17 @@ bool residence::is_needed(const actor_kernel::request_record* request) const noe
 
 void residence::handle_begun(actor_kernel::cell& actor) {
   served_generations_ = actor.instance().generation() + 1;
-  // Make this handler's asks deeper than `needed_depth`. A message of low depth may be delivered ahead of a needed ask.
-  // If it kept `needed_depth` from rising, a steady stream of such pairs would block the handoff forever.
+  // Give the asks that this handler makes a depth above `needed_depth`, so that `needed_depth` rises as older
+  // coroutines finish. This matters because a message of low depth may be delivered ahead of a needed ask. If its asks
+  // had a low depth too, a steady stream of such messages would block the handoff forever.
   std::uint8_t& depth = actor.work().ask_depth;
   depth = std::max(depth, actor_kernel::deeper_than(needed_depth()));
 }
 
 void residence::handle_progress(actor_kernel::cell& actor) {
   if (!winds_down_ && current() < stage::hands_over) return;
-  // An actor whose requests do not interleave would serve no ask before its coroutine has ended anyway.
+  // Only an actor that interleaves requests needs any asks. Other actors cannot handle an ask before their current
+  // coroutine has ended anyway.
   const actor_kernel::coroutine_set* const open = actor.instance().used_coroutines();
   needed_depth_ = open != nullptr && open->interleaves() ? open->ask_depth_min() : 0;
 }
@@ -67,7 +69,8 @@ bool residence::renews(const actor_kernel::cell& actor) const noexcept {
   if (current() >= stage::hands_over) return false;
   const life_cycle& cycle = actor.life().cycle();
   if (cycle.act != last_act::quit) return winds_down_ && cycle.order == stop_order::none && cycle.act == last_act::none;
-  // Renew only if this instance has handled a message. Instances that quit before that would be renewed forever.
+  // An entity that has quit gets a new instance only if the old instance has handled a message. Otherwise an entity
+  // that quits at its start would be recreated forever.
   return kind_ == layout::entities && served_generations_ > actor.instance().generation();
 }
 

@@ -37,7 +37,7 @@ class residence final : public actor_kernel::tenure {
   /// The minimum depth of the asks that the actor must still serve, because its coroutines may be waiting for them. 0
   /// means none.
   [[nodiscard]] std::uint8_t needed_depth() const noexcept { return needed_depth_.load(std::memory_order_relaxed); }
-  /// When the actor last began a message for its key. Recorded only during a handoff.
+  /// When the actor last began to handle a message for its key. Recorded only during a handoff.
   [[nodiscard]] instant last_begun_at() const noexcept { return last_begun_at_.load(std::memory_order_relaxed); }
   // Call these two functions only after the actor has stopped.
   [[nodiscard]] std::size_t lost_coroutines() const noexcept { return lost_coroutines_; }
@@ -62,8 +62,10 @@ class residence final : public actor_kernel::tenure {
   bool winds_down_{false};  // the actor has seen all envelopes that were queued before its handoff began
   std::atomic<std::uint32_t> lost_coroutines_{0};
   std::atomic<instant> last_begun_at_{instant::min()};
-  std::uint64_t served_generations_{0};   // the last generation that has begun a message, plus one
-  actor_kernel::request_ptr served_ask_;  // a needed ask; the messages up to and including it may be handled
+  // One more than the generation (the restart count) of the last instance that began to handle a message.
+  std::uint64_t served_generations_{0};
+  // An ask that the actor's coroutines need. The actor may handle the queued messages up to and including this ask.
+  actor_kernel::request_ptr served_ask_;
   std::vector<leftover> leftovers_;
 };
 

@@ -16,8 +16,9 @@ using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 struct routes {
   slot_set local{};  ///< the slots whose messages are delivered on this node
   remote_slots remote{};
-  std::vector<std::pair<actor_node, kept_keys>> kept{};  ///< the keys that other nodes keep
-  bool has_successor{false};                             ///< there are other hosts, and all of them take backlogs
+  /// For each other node, the keys whose actors are still finishing their work there.
+  std::vector<std::pair<actor_node, kept_keys>> kept{};
+  bool has_successor{false};  ///< there are other hosts, and all of them accept a leaving actor's unhandled messages
 };
 
 /// Says where the messages for a key go. Not thread-safe: the `dispatcher` uses it under a lock.
@@ -44,9 +45,10 @@ class route_table {
 
   void update(routes current);
   void set_own_kept(kept_keys keys, const slot_set& stopping);
-  /// The slot has no actor left.
+  /// Records that the slot has no actor left on this node.
   void handle_vacated(std::size_t slot) noexcept { vacating_[slot] = false; }
-  /// Other nodes may have taken over meanwhile, so no actor starts here until the next `update`.
+  /// Forgets the local slots after this node has lost its lease. Other nodes may have taken them over, so no actor
+  /// starts here until the next `update`.
   void handle_lost_lease() noexcept;
 
  private:

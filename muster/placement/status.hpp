@@ -22,8 +22,10 @@ struct announcement {
   /// `yielded` and `kept`, and wait until the whole slot is free.
   slot_set yielded{};
   kept_keys kept{};
-  bool needs_actors{false};    ///< the node is leaving, and its unfinished work may still need these actors
-  bool takes_backlogs{false};  ///< the host delivers a kept key's backlog before its waiting messages (since 0.6.0)
+  bool needs_actors{false};  ///< the node is leaving, and its unfinished work may still need these actors
+  /// True if the node accepts the unhandled messages (the backlog) of an actor that moves to it, and delivers them
+  /// before that actor's waiting messages. Set since 0.6.0.
+  bool takes_backlogs{false};
 
   friend bool operator==(const announcement&, const announcement&) = default;
 };

@@ -38,7 +38,8 @@ void address_follower::receive(context& self, bool /*tick*/) {
   // Until the node knows a member on another machine, guess that the first address is the main one. IPv4 addresses sort
   // first.
   if (!main_address_ && !published.empty()) main_address_ = *published.begin();
-  // Once an address is lost, the routes no longer show which one was in use.
+  // Update the main address only while the machine still has all published addresses. Once one is lost, the routing
+  // table no longer shows which address was in use.
   if (std::ranges::includes(current, published)) {
     if (const auto found = address_toward(snapshot->members, published)) main_address_ = found;
   }

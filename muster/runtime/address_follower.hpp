@@ -17,7 +17,7 @@ namespace muster::cluster {
 /// the other members.
 class address_follower final : public actor<bool> {
  public:
-  /// `os::local_network::external` at the time when the node's current transport was made.
+  /// The machine's external IP addresses at the time when the node's current transport was created.
   using addresses_at_start = actor_kernel::guarded<std::set<config::ip_address>>;
 
   /// The actor stops when `published` expires.

@@ -18,6 +18,6 @@ struct ice_support {
 
 }  // namespace muster::cluster
 
-/// The symbol is weak: its address is null unless the program links muster::runtime, whose link options ask for it by
-/// this unmangled name.
+/// Returns the Ice features. The symbol is weak: its address is null unless the program links muster::runtime, whose
+/// link options ask for it by this unmangled name.
 extern "C" [[gnu::weak]] const muster::cluster::ice_support* muster_ice_support();

@@ -102,7 +102,7 @@ named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log
   };
 }
 
-/// Returns null if no arbiter is set.
+/// Creates the client for the configured arbiter. Returns null if no arbiter is set.
 result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& settings, duration lease) {
   if (settings.kind.empty()) return nullptr;
   if (&muster_arbiter_connector == nullptr) {
@@ -197,7 +197,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                     .join_guard = guard});
   if (!joined) return joined;
   if (addresses) {
-    // The spawn fails only if the system is shutting down.
+    // Ignore the result, because the spawn fails only if the system is shutting down.
     (void)system.try_spawn_system<address_follower>(
         {.name = fmt::format("cluster/address-follower-{}", (*joined)->self().incarnation)}, std::ref(system), *joined,
         std::weak_ptr{addresses});

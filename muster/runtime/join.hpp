@@ -48,7 +48,8 @@ struct join_options {
   /// the size limit of `meta`.
   std::vector<std::string> roles{};
 
-  std::optional<duration> probe_interval{};   ///< `probe-interval`
+  /// `probe-interval`: how often this node pings a member to detect failures.
+  std::optional<duration> probe_interval{};
   std::optional<duration> removal_timeout{};  ///< `removal-timeout`: how long an unreachable node stays a member
   /// `keep-majority`: after a partition, only the side with the majority of the members keeps serving.
   std::optional<bool> keep_majority{};

@@ -110,7 +110,7 @@ int node::run() {
       system().try_spawn_system<member_news>({}, [&stop = parts_->stop, has_ended](const member_news& news) {
         if (has_ended(*news.now)) stop.make();
       });
-  if (watcher) {  // otherwise the system is already stopping
+  if (watcher) {  // the spawn fails only if the system is already stopping
     cluster()->subscribe(*watcher);
     // Become ready only after the signal handlers are installed, because a ready node takes over singletons and
     // entities.

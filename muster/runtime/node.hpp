@@ -16,7 +16,7 @@ struct node_options {
   /// limit.
   std::size_t threads{0};
   std::size_t blocking_threads{64};  ///< how many actors with `actor_threads::blocking` run in parallel
-  /// Must outlive the node; null turns logging off. See `actor_system_options::log`.
+  /// Receives the log events. It must outlive the node; null turns logging off. See `actor_system_options::log`.
   event_log* log{&standard_error_log()};
   /// How long `run` and the destructor let the actors finish their work.
   duration shutdown_timeout{actor_system_options{}.shutdown_timeout};
@@ -47,7 +47,7 @@ class node : public service_host {
   /// An error prints one line to standard error.
   node(int argc, const char* const* argv, muster::cluster::join_options settings, const node_options& options = {});
   node(int argc, const char* const* argv);
-  /// For a program that reads its own command line. Throws `refused`.
+  /// Starts a node without reading the command line, for a program that parses its own. Throws `refused` on failure.
   explicit node(muster::cluster::join_options settings = {}, const node_options& options = {});
   node(const node&) = delete;
   node& operator=(const node&) = delete;
@@ -69,8 +69,8 @@ class node : public service_host {
   /// stopped in time, it prints an error to standard error and returns 1. Throws `refused` if another thread of the
   /// process is already waiting in `run`.
   int run();
-  /// For a batch job, instead of `run`: sends the remaining messages, leaves the cluster and stops all actors. Fails if
-  /// any message has become a dead letter since the node started, or if an actor has not stopped in time.
+  /// A batch job calls this instead of `run`. It sends the remaining messages, leaves the cluster and stops all actors.
+  /// Fails if any message has become a dead letter since the node started, or if an actor has not stopped in time.
   [[nodiscard]] result<void> finish();
   /// Makes `run` stop waiting, even if `run` is only called later. Any thread or actor may call it.
   void stop() const noexcept;

@@ -44,7 +44,7 @@ class instance_reader {
 
   std::vector<std::string> operator()(const std::string& own_address) {
     const auto instances = instances_();
-    if (!instances) return {};  // the client logs why
+    if (!instances) return {};  // the agent's client has already logged the reason
     warn_if_unjoinable(*instances);
     const auto own = own_address.empty() ? listen_ : endpoints_at(own_address).front();  // a guest has no address
     const auto own_names = listed_names_of(own_address);

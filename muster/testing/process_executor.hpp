@@ -29,10 +29,11 @@ class process_executor final : public actor_executor {
     paused_until_ = end;
   }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
-  /// Nothing runs until `thaw`. This simulates a killed process, whose actors must still be destroyed later.
+  /// Stops running the process's actors until `thaw` is called. This simulates a killed process, whose actors must
+  /// still be destroyed later.
   void freeze() noexcept { is_frozen_ = true; }
   void thaw();
-  /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
+  /// Sets the process's clock back by `length`. This is an injected bug, which tests the simulation's checker.
   void set_clock_back(duration length) noexcept { clock_lag_ += length; }
   /// From now on each blocking turn takes `turn_time`, and at most `count` of them run at once. A turn has its effects
   /// at the end of that time.

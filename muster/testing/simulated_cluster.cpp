@@ -67,7 +67,8 @@ void simulated_cluster::start(const std::string& name) {
   if (auto names = message::check_message_names(); !names) throw refused{std::move(names).error()};
   executors_.push_back(std::make_shared<sim::process_executor>(clock_, random_()));
   simulated_node& node = nodes_.emplace_back(name, executors_.back());
-  // A node's age comes from its wall clock. Of the nodes that start at one instant, the first must be the oldest.
+  // A node's age comes from its wall clock. Add a millisecond for each node, so that nodes that start at the same
+  // virtual time are ordered by age as they were added.
   const instant wall_clock = clock_.now() + std::chrono::milliseconds{nodes_.size()};
   node_options_.guest = guests_.contains(name);
   node.cluster = cluster::join(node.system, node_options_, sim::attach(network_, name, wall_clock, random_()));

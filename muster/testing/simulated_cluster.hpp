@@ -31,7 +31,7 @@ struct simulated_node {
 };
 
 struct simulation_options {
-  std::uint64_t seed{1};  ///< decides the delays of all turns and frames
+  std::uint64_t seed{1};  ///< the random seed, which determines the delays of all turns and frames
   /// The options of each node. `name` is ignored. By default the seeds are the nodes that the cluster begins with.
   cluster::options nodes{};
 };
@@ -55,7 +55,7 @@ class simulated_cluster {
   [[nodiscard]] simulated_node& operator[](std::string_view name);
 
   void advance(any_duration period);
-  /// Returns false if `done` has not become true within `timeout`.
+  /// Runs the cluster until `done` returns true. Returns false if that has not happened within `timeout`.
   [[nodiscard]] bool run_until(const std::function<bool()>& done, any_duration timeout);
   /// Like `actor_system::ask` on the node `from`, to which `target` must belong. Runs until the ask has ended.
   template <typename Target, actor_kernel::askable Request>
@@ -86,7 +86,7 @@ class simulated_cluster {
   void partition(const std::vector<std::string>& side);
   /// Ends all partitions.
   void heal() { network_.heal_all(); }
-  /// For other faults, such as lost frames or one broken link.
+  /// The in-memory network. Use it to inject other faults, such as lost frames or one broken link.
   [[nodiscard]] cluster::testing::memory_network& network() noexcept { return network_; }
 
  private:

@@ -11,7 +11,8 @@
 namespace muster::cluster::guests {
 namespace {
 
-/// Tightens the limits, so that a hung guest cannot use much of a member's memory or delay its shutdown for long.
+/// Returns the options for a member's links to guests. Their limits are tighter, so that a hung guest cannot use much
+/// of a member's memory or delay its shutdown for long.
 options for_links_to_guests(options settings) {
   constexpr std::size_t frames_per_guest = 4;
   settings.waiting_bytes_max = frames_per_guest * std::max(settings.frame_bytes_max, options{}.frame_bytes_max);
@@ -65,7 +66,8 @@ void gateway::close() {
 }
 
 bool gateway::handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name) {
-  // With `has_records` off, the node imitates an old release, which does not understand signals.
+  // With `has_records` off, the node imitates an old release, which does not understand the guest protocol's frames
+  // (signals).
   const auto received = options_.has_records ? decode_signal(frame) : std::nullopt;
   if (!received) return false;
   const bool is_from_guest = is_guest_name(received->from.name);

@@ -24,11 +24,12 @@ class gateway {
  public:
   gateway(actor_system& system, options settings, std::weak_ptr<node_state> member);
 
-  /// Returns false if the frame is not a `signal`, or if its sender is not allowed to send it.
+  /// Handles a frame from or for a guest. Returns false if the frame is not a `signal`, or if its sender is not allowed
+  /// to send it.
   [[nodiscard]] bool handle_frame(std::string_view line, byte_view frame, std::string_view certificate_name);
   void handle_line_ended(std::string_view line) const;
   [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& guest);
-  /// Returns false if the `gateway_actor` does not run.
+  /// Sends a message to the `gateway_actor`. Returns false if that actor is not running.
   bool tell(node_message&& message) const;
 
   // --- from the node's actor ---

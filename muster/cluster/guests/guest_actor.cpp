@@ -33,7 +33,8 @@ class guest_actor final : public tunnel_actor {
     if (const welcomed* const visit = visits_.current()) {
       contacted_.erase(visit->gateway.name);
       for (const std::string& member : contacted_) write(visit->line, signal_kind::bye, member);
-      write(visit->line, signal_kind::bye, visit->gateway.name);  // last, because it ends the visit
+      // Notify the gateway last, because its `bye` ends the session through which the other members are notified.
+      write(visit->line, signal_kind::bye, visit->gateway.name);
     }
     view_.end();
     listeners_.publish(view_.poll_effects());
@@ -118,7 +119,7 @@ class guest_actor final : public tunnel_actor {
   instant advance(context& self) override {
     if (reader_->take_traffic()) visits_.handle_traffic(self.now());
     const visits::effects effects = visits_.poll_effects(self.now());
-    for (const std::string& line : effects.hang_ups) over_->disconnect(line);
+    for (const std::string& line : effects.disconnects) over_->disconnect(line);
     for (const auto& [line, kind] : effects.calls) write(line, kind);
     if (effects.has_lost_cluster) view_.handle_lost_cluster();
     if (effects.has_new_gateway) {

@@ -30,7 +30,8 @@ class guest_view {
   void end();
 
   struct effects {
-    std::vector<request> requests;  ///< for the gateway; the caller may drop them if there is none
+    /// The requests to send to the gateway; the caller may drop them while the guest has no gateway.
+    std::vector<request> requests;
     bool members_changed{false};
     std::vector<member_event> events;
     registration_news news;

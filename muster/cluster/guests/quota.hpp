@@ -16,7 +16,7 @@ class quota {
  public:
   using counter = std::atomic<std::size_t>;
 
-  /// All guests of a member share `total_bytes`.
+  /// `total_bytes` is the counter for the backlog of all guests of this member together.
   quota(const options& settings, std::shared_ptr<counter> total_bytes) noexcept
       : bytes_max_{settings.guest_backlog_bytes_max},
         total_bytes_max_{settings.guest_backlog_total_bytes_max},

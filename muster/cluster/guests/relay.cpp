@@ -26,7 +26,7 @@ relay::relay(const actor_system& system, options settings, actor_node self, std:
       links_{std::move(links)},
       packets_{links_, std::move(incoming)} {}
 
-// --- lines ---
+// --- guests' connections ---
 
 void relay::handle_from_guest(const std::string& line, const received_signal& received,
                               std::string_view certificate_name) {

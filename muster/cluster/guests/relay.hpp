@@ -13,9 +13,9 @@
 
 namespace muster::cluster::guests {
 
-/// Forwards signals between guests and members, and tracks the route to each guest. It runs on the thread that has read
-/// the signal. It buffers no frames, because the links at both ends resend lost ones. Each incarnation of a member has
-/// its own relay. Thread-safe.
+/// Forwards signals (the frames of the guest protocol) between guests and members, and tracks the route to each guest.
+/// It runs on the thread that has read the signal. It buffers no frames, because the links at both ends resend lost
+/// ones. Each incarnation of a member has its own relay. Thread-safe.
 class relay {
  public:
   /// `member` is the state of the member's node, and `links` that of its `gateway_actor`.
@@ -33,8 +33,8 @@ class relay {
   /// Disconnects the guest if this member is its gateway. The guest then looks for a gateway again.
   void dismiss(const std::string& guest, std::string_view reason);
   void dismiss_all(std::string_view reason);
-  /// Closes silent lines and expires silent contacts. Returns the guests whose contacts have expired. Call it once a
-  /// second.
+  /// Closes the guests' connections that have been silent for too long, and expires the contacts of silent guests.
+  /// Returns the guests whose contacts have expired. Call it once a second.
   [[nodiscard]] std::vector<actor_node> sweep();
 
   [[nodiscard]] bool is_gateway_of(const std::string& guest, std::uint64_t visit) const;
@@ -52,8 +52,8 @@ class relay {
   struct contact {
     enum class stage : std::uint8_t {
       sought,
-      direct,   ///< this member is the guest's gateway; `address` is the guest's line
-      relayed,  ///< `address` is that of the guest's gateway
+      direct,   ///< this member is the guest's gateway; `address` names the guest's connection
+      relayed,  ///< another member is the guest's gateway; `address` is that member's
       left,     ///< the guest is gone; the contact remains so that a late packet does not open a second link
     };
     actor_node guest;
@@ -73,7 +73,8 @@ class relay {
   void refuse(const std::string& line, std::string_view guest, std::string_view reason);
   /// Handles a guest's signal for this member.
   void take(const signal& content, contact::stage way, const std::string& address);
-  /// Returns null if the limit on contacts is reached.
+  /// Returns the guest's contact. For an unknown guest, creates the contact and a link. Returns null if the limit on
+  /// contacts is reached, or if the `gateway_actor` is not running.
   [[nodiscard]] contact* add_contact(tables& locked, const actor_node& guest) const;
   [[nodiscard]] std::string line_of(std::string_view guest) const;
   void seek(const std::string& guest) const;
@@ -86,8 +87,9 @@ class relay {
   const std::shared_ptr<node_state> member_;
   const std::shared_ptr<node_state> links_;
   const frame_receiver packets_;
-  actor_kernel::guarded<tables> tables_;  // nothing is sent under its lock
-  const std::shared_ptr<quota::counter> backlog_bytes_{std::make_shared<quota::counter>(0)};  // the total of all guests
+  actor_kernel::guarded<tables> tables_;  // never send while holding this lock
+  // The size of the unhandled messages of all guests together.
+  const std::shared_ptr<quota::counter> backlog_bytes_{std::make_shared<quota::counter>(0)};
   std::atomic<std::uint64_t> refusal_count_{0};
 };
 

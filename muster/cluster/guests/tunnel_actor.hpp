@@ -9,7 +9,7 @@
 namespace muster::cluster::guests {
 
 /// The base of the actors at both ends of the links between guests and members. These are ordinary links, but their
-/// frames travel inside signals.
+/// frames travel inside the frames of the guest protocol (see `signal`).
 class tunnel_actor : public actor<node_message> {
  public:
   void on_start(context& self) override;
@@ -31,7 +31,7 @@ class tunnel_actor : public actor<node_message> {
   virtual instant advance(context& self) = 0;
   [[nodiscard]] virtual send_outcome send_frame(const std::string& peer, byte_view frame) = 0;
 
-  /// Returns false if the link is gone or full.
+  /// Sends a notice over the link to `peer`. Returns false if the link is gone or full.
   [[nodiscard]] bool send_notice(const std::string& peer, std::uint64_t visit, const notice_content& content) const;
   /// Ends the watches and asks that depend on a peer whose link is closed.
   void forget(const actor_node& peer);

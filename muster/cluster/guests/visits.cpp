@@ -34,17 +34,17 @@ visits::visits(std::vector<std::string> seeds, instant now) : seeds_{std::move(s
 
 void visits::handle_welcome(const welcomed& answer, instant now) {
   if (stage_ == stage::visiting) {
-    return answer.line == current_.line ? handle_traffic(now) : out_.hang_ups.push_back(answer.line);
+    return answer.line == current_.line ? handle_traffic(now) : out_.disconnects.push_back(answer.line);
   }
   // Ignore an answer to an earlier visit. Also ignore it if this process was paused for so long that the gateway may
-  // have closed the line.
+  // have closed the connection.
   if (answer.visit != number() || now - next_call_ > line_timeout) return;
   stage_ = stage::visiting;
   current_ = answer;
   since_ = heard_at_ = next_reminder_ = now;
   next_call_ = now + ping_interval;
   failures_.clear();
-  std::erase(out_.hang_ups, answer.line);
+  std::erase(out_.disconnects, answer.line);
   out_.has_new_gateway = true;
 }
 
@@ -53,18 +53,20 @@ void visits::handle_failure(const line_failed& failure, instant now) {
     if (failure.line != current_.line) return;
     stage_ = stage::moving;
     ++current_.visit;
-    out_.hang_ups.push_back(failure.line);
+    out_.disconnects.push_back(failure.line);
     out_.has_new_gateway = false;
     call_count_ = 0;
-    // A gateway that dismisses each visit at once must not be called in a tight loop.
+    // Delay the next call if this session was very short. Otherwise a gateway that ends each session at once would be
+    // called in a tight loop.
     const instant earliest_call = since_ + head_start;
-    since_ = std::min(now, next_call_);  // time spent paused counts towards `move_timeout`
+    since_ = std::min(now, next_call_);  // If this process was paused, count the pause towards `move_timeout`.
     next_call_ = std::max(now, earliest_call);
     return;
   }
   if (failures_.size() < failures_max) {
     std::string& reason = failures_[failure.line];
-    // A member closes the line after it rejects a guest. Keep the reason for the rejection, which is more informative.
+    // A member closes the connection after it rejects a guest, which causes a second failure without a reason. Keep the
+    // reason for the rejection.
     if (reason.empty() || !failure.reason.empty()) reason = failure.reason;
   }
   if (call_count_ % seeds_.size() != 0) next_call_ = std::min(next_call_, now);

@@ -30,7 +30,7 @@ class visits {
 
   /// The caller must carry out these effects in the order of the fields.
   struct effects {
-    std::vector<std::string> hang_ups;
+    std::vector<std::string> disconnects;
     std::vector<std::pair<std::string, signal_kind>> calls;
     bool has_lost_cluster{false};
     bool has_new_gateway{false};
@@ -39,7 +39,7 @@ class visits {
   [[nodiscard]] effects poll_effects(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return next_call_; }
 
-  /// Null unless the guest has a gateway.
+  /// Returns the current session with a gateway, or null if the guest has no gateway.
   [[nodiscard]] const welcomed* current() const noexcept { return stage_ == stage::visiting ? &current_ : nullptr; }
   /// The number of the current visit. Between visits, the number of the next one.
   [[nodiscard]] std::uint64_t number() const noexcept { return current_.visit; }
@@ -55,9 +55,10 @@ class visits {
   stage stage_{stage::away};
   welcomed current_{.line = {}, .gateway = {}, .visit = 1};
   std::size_t next_seed_{0};
-  std::size_t call_count_{0};                    // the seeds called since the last visit
-  std::map<std::string, std::string> failures_;  // for each line, why it has failed since the last visit
-  instant since_;                                // when the last visit began or ended
+  std::size_t call_count_{0};  // the number of calls to seeds since the last visit
+  // For each connection that has failed since the last visit, the reason.
+  std::map<std::string, std::string> failures_;
+  instant since_;  // when the last visit began or ended
   instant heard_at_{};
   instant pinged_at_{};
   instant next_call_;

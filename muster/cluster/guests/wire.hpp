@@ -20,7 +20,7 @@ namespace muster::cluster::guests {
 /// Everything in this folder is internal.
 
 inline constexpr duration ping_interval = std::chrono::seconds{2};
-/// A gateway closes a line that is silent for this long.
+/// A gateway closes a guest's connection that is silent for this long.
 inline constexpr duration line_timeout = std::chrono::seconds{10};
 /// How often a guest sends a keepalive to the members that it has contacted. Without one, they forget the guest after
 /// `contact_timeout`.
@@ -34,7 +34,7 @@ inline constexpr std::size_t followed_keys_max = 16'384;
 enum class signal_kind : std::uint8_t {
   hello,
   welcome,  ///< answers `hello` and `ping`
-  refused,  ///< the body says why
+  refused,  ///< rejects the guest; the body has the reason
   ping,
   to_member,  ///< carries a link's frame; with an empty body, it only tells the member the route to the guest
   to_guest,   ///< carries a link's frame; with an empty body, it asks the guest to announce its route
@@ -43,7 +43,7 @@ enum class signal_kind : std::uint8_t {
 
 struct signal {
   signal_kind kind{};
-  std::uint64_t visit{0};  ///< rises with each visit
+  std::uint64_t visit{0};  ///< the number of the guest's session; it rises with each new session
   std::string_view guest{};
   std::uint64_t guest_incarnation{0};
   std::string_view member{};
@@ -57,7 +57,7 @@ struct received_signal {
 };
 
 [[nodiscard]] shared_frame encode_signal(std::uint64_t cluster, const actor_node& sender, const signal& content);
-/// Returns nothing for any other frame.
+/// Decodes a signal. Returns nothing if the frame is not a valid signal.
 [[nodiscard]] std::optional<received_signal> decode_signal(byte_view frame);
 
 // --- Notices on the link between a guest and its gateway. ---
@@ -65,7 +65,7 @@ struct received_signal {
 struct request {
   enum class verb : std::uint8_t { follow_members, follow_key, drop_key, list_keys };
   verb wanted{};
-  std::string key{};  ///< a prefix for `list_keys`
+  std::string key{};  ///< the key; for `list_keys`, a prefix of keys
 };
 
 struct listed_member {
