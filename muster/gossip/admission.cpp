@@ -20,8 +20,9 @@ bool replicator::state::check_is_known_peer(const origin_id& from, const origin_
   return false;
 }
 
-// `from` has mentioned an incarnation of this node. `peer_version` is the version that `from` knows of that
-// incarnation's registrations. `is_forgotten` means that `from` has removed that incarnation.
+// Decides whether this node must rejoin with a new incarnation, after the peer `from` has mentioned one of its
+// incarnations. `peer_version` is the version that `from` knows of that incarnation's registrations. `is_forgotten`
+// means that `from` has removed that incarnation.
 void replicator::state::check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version,
                                            bool is_forgotten) {
   std::optional<forgotten_reason> reason;
@@ -50,8 +51,8 @@ void replicator::state::supersede(const origin_id& older, const origin_id& newer
   drop_origin(older.node);
 }
 
-// `refused_members_` holds the incarnations that this node has removed, but that the driver reports as up. At each
-// gossip interval, this node sends them a `forgotten` message, which tells them to take a new incarnation.
+// `refused_members_` holds the incarnations that this node has removed, but that the caller still reports as up. At
+// each gossip interval, this node sends them a `forgotten` message, which tells them to take a new incarnation.
 void replicator::state::remove_refused_member(const origin_id& origin) {
   const auto found = refused_members_.find(origin.node);
   if (found != refused_members_.end() && found->second <= origin.incarnation) refused_members_.erase(found);

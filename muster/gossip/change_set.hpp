@@ -19,7 +19,7 @@ class change_set {
   change_set(const change_set&) = delete;
   change_set& operator=(const change_set&) = delete;
 
-  /// `hash` is the result of `hash_of` for the changed registration.
+  /// Records a change, or cancels it against a pending opposite change. `hash` is `hash_of` the changed registration.
   void record(change change, std::uint64_t hash);
 
   /// Returns the changes in the order in which they happened.

@@ -184,8 +184,8 @@ void put(byte_writer& out, const digest& digest) {
   out.size(digest.lines.size());
   for (const digest_line& line : digest.lines) {
     put(out, line.origin);
-    // `is_forgotten` is written as version 0. This is unambiguous, because a digest has no line for a node whose
-    // version really is 0.
+    // A removed incarnation (`is_forgotten`) is written as version 0. This is unambiguous, because a digest has no line
+    // for a node whose version really is 0.
     out.size(line.is_forgotten ? 0 : line.version.value());
   }
 }

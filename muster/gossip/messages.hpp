@@ -31,10 +31,12 @@ struct operation {
   friend bool operator==(const operation&, const operation&) = default;
 };
 
-/// An update of one origin: operations `base`+1 to `after.version`, or all its registrations at `after.version`.
+/// An update of one origin's registrations. It holds either the operations from version `base` + 1 to `after.version`,
+/// or a snapshot of all registrations at `after.version`.
 struct origin_update {
   origin_id origin;
-  bool is_snapshot{false};  ///< `operations` adds all registrations, replacing the receiver's copy; `base` is 0
+  /// If true, `operations` lists all of the origin's registrations and replaces the receiver's copy; `base` is then 0.
+  bool is_snapshot{false};
   version base;
   std::vector<operation> operations;
   summary after;
@@ -118,8 +120,8 @@ struct want_chunks {
   friend bool operator==(const want_chunks&, const want_chunks&) = default;
 };
 
-/// Sent to the node that `origin` names. The sender refuses that incarnation and all earlier ones, so the receiver must
-/// continue under a higher incarnation.
+/// Informs the node that `origin` names that it has been removed. The sender refuses that incarnation and all earlier
+/// ones, so the receiver must continue under a higher incarnation.
 struct forgotten {
   origin_id origin;
   friend bool operator==(const forgotten&, const forgotten&) = default;

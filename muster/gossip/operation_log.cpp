@@ -6,7 +6,8 @@
 namespace muster::gossip {
 
 std::size_t operation_log::bytes_of(const operation& operation) noexcept {
-  // The worst case, in which the operation shares none of its strings with other operations or registrations.
+  // Estimate the memory for the worst case, in which the operation shares none of its strings with other operations or
+  // registrations.
   return sizeof(record) + operation.registration.key.size() + operation.registration.entry.path.size() +
          operation.registration.entry.type.size();
 }

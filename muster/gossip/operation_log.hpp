@@ -26,7 +26,8 @@ class operation_log {
   operation_log(std::size_t operations_max, std::size_t bytes_max) noexcept
       : operations_max_{operations_max}, bytes_max_{bytes_max} {}
 
-  /// Returns the new operation's position. `previous` is the position of the origin's previous operation, or 0.
+  /// Appends an operation and returns its position. `previous` is the position of the origin's previous operation, or
+  /// 0.
   position append(operation operation, const summary& after, position previous);
 
   /// Returns an origin's operations after version `base`, oldest first. `last` is the position of the origin's latest

@@ -108,7 +108,7 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
   if (entry.type.size() > options_.type_bytes_max) {
     return too_long_reason("message type", entry.type.size(), options_.type_bytes_max);
   }
-  // Registrations that are about to be removed do not count.
+  // Registrations that are about to be removed do not count towards the limits.
   const std::size_t origin_count = origin.stored.count - (origin.installing ? origin.installing->stale_count : 0);
   std::size_t total_count = registrations_.size() - (origin.stored.count - origin_count);
   for (const origin_record* const leaving : retired_) total_count -= leaving->stored.count;
@@ -232,7 +232,8 @@ std::optional<origin_table::outcome> origin_table::continue_install(origin_recor
     const registration current = state.content.take();
     const std::uint64_t hash = hash_of(current.key.view(), current.entry);
     const auto index = registrations_.find(origin.number, current.key.view(), current.entry, hash);
-    // If new registrations have used up a limit, `try_add` leaves this one out, even if it was stored before.
+    // Check the limits even for a registration that is already stored. If the snapshot's earlier registrations have
+    // reached a limit, `try_add` rejects this registration, and the stored copy is removed as stale.
     if (index != registration_table::none && rejection_reason(origin, current.key.view(), current.entry).empty()) {
       registrations_.move_to_end(index, origin.stored);
       state.stale_count -= std::min(state.stale_count, 1U);

@@ -63,7 +63,7 @@ class origin_table {
   origin_table(const origin_table&) = delete;
   origin_table& operator=(const origin_table&) = delete;
 
-  /// Null if no incarnation of the node has a record.
+  /// Returns the node's record, or null if no incarnation of the node has one.
   [[nodiscard]] origin_record* find(const node_id& node);
   [[nodiscard]] const origin_record* find(const node_id& node) const;
   /// Creates a record at version 0. The node must not have one yet.
@@ -85,7 +85,7 @@ class origin_table {
     complete_again,  ///< the copy was incomplete, and now matches `current`
   };
 
-  /// Why this registration would be left out; empty if it would not.
+  /// Returns a text that names the limit that this registration would exceed, or an empty text if it can be stored.
   [[nodiscard]] std::string rejection_reason(const origin_record& origin, std::string_view key,
                                              const entry& entry) const;
 
@@ -98,7 +98,8 @@ class origin_table {
   /// Begins to replace the origin's registrations with a snapshot. Nothing else may change these registrations until
   /// `continue_install` has returned an outcome.
   void begin_install(origin_record& origin, snapshot_content content, const summary& snapshot_summary);
-  /// Handles up to `count_max` registrations. Returns the outcome once the snapshot is installed.
+  /// Continues to install the snapshot from `begin_install`, for up to `count_max` registrations. Returns the outcome
+  /// when the installation is finished, and `nullopt` before.
   [[nodiscard]] std::optional<outcome> continue_install(origin_record& origin, std::size_t count_max);
 
   [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
@@ -128,7 +129,7 @@ class origin_table {
   };
 
   [[nodiscard]] std::vector<hash_entry>::const_iterator position_of(node_hash name_hash, const node_id& node) const;
-  /// Returns false if the registration exceeds a limit and was left out.
+  /// Stores a registration. Returns false, without storing it, if it exceeds a limit.
   bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_first(origin_record& origin);

@@ -48,10 +48,11 @@ class registration_table {
   registration_table(const registration_table&) = delete;
   registration_table& operator=(const registration_table&) = delete;
 
-  /// Returns `none` if the registration does not exist. Here and in `add`, `hash` is the registration's `hash_of`.
+  /// Returns the registration's slot, or `none` if it does not exist. Here and in `add`, `hash` is the registration's
+  /// `hash_of`.
   [[nodiscard]] slot_number find(owner owner_number, std::string_view key, const entry& entry,
                                  std::uint64_t hash) const;
-  /// The registration must not exist yet.
+  /// Stores a registration, which must not exist yet, and returns its slot.
   slot_number add(owner owner_number, chain& owner_chain, const registration& registration, std::uint64_t hash);
   void remove(slot_number index, chain& owner_chain);
   void move_to_end(slot_number index, chain& owner_chain);

@@ -199,7 +199,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
   }
   const std::size_t overhead = message_overhead_bytes + encoded_bytes_max(origin.id);
   const auto missing = peer_version == version{0} ? std::nullopt : table_.log().since(origin.last_logged, peer_version);
-  // Send from the log, unless a snapshot would be much shorter.
+  // Send the missing operations from the log, unless a snapshot would be much shorter.
   if (missing && missing->size() <= 2 * std::size_t{origin.stored.count} + 64) {
     for (std::size_t i = 0; i < missing->size();) {
       if (budget_bytes < options_.message_bytes_max) return;
@@ -259,7 +259,8 @@ void replicator::state::refetch_incomplete_copies(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
   for (auto i = to_refetch_.begin(); i != to_refetch_.end();) {
     const origin_record* const record = table_.find(i->first);
-    // A copy is not repairable if one of its registrations is too long for this node to store.
+    // Stop refetching if the copy is gone, complete or not repairable. A copy is not repairable if one of its
+    // registrations is too long for this node to store.
     if (record == nullptr || record->complete || !record->is_repairable) {
       i = to_refetch_.erase(i);
       continue;

@@ -62,7 +62,8 @@ std::size_t replicator::state::remove_oldest(std::size_t count_max) {
   const origin_record& own = *table_.find(self_.node);
   for (; count_max > 0 && own.stored.count > 0; --count_max) {
     const registration_table::slot& oldest = table_.registrations().at(own.stored.first);
-    (void)remove(shared_text{oldest.key}, entry{oldest.entry});  // copies, because the removal frees the slot
+    // Pass copies of the key and the entry, because the removal frees the slot that holds them.
+    (void)remove(shared_text{oldest.key}, entry{oldest.entry});
   }
   return own_count();
 }

@@ -20,14 +20,15 @@ namespace muster::gossip {
 /// Totals since the start. An *origin* is one incarnation of a node. An *operation* adds or removes one registration.
 struct counters {
   std::uint64_t messages_received{0};
-  std::uint64_t messages_dropped{0};        ///< messages that were malformed or came from a non-member
-  std::uint64_t origins_refused{0};         ///< parts of messages that were ignored: their origin is not a member
-  std::uint64_t operations_applied{0};      ///< operations of other origins, not counting full copies
-  std::uint64_t full_copies_installed{0};   ///< complete copies of another origin's registrations
-  std::uint64_t gaps_seen{0};               ///< updates that were not applied because earlier ones were missing
-  std::uint64_t comparisons_begun{0};       ///< how often this node sent its `root_hash` to a peer
-  std::uint64_t comparisons_different{0};   ///< how often a peer's root hash differed from this node's
-  std::uint64_t registrations_left_out{0};  ///< not stored, because a limit in `options` was reached
+  std::uint64_t messages_dropped{0};       ///< messages that were malformed or came from a non-member
+  std::uint64_t origins_refused{0};        ///< parts of messages that were ignored: their origin is not a member
+  std::uint64_t operations_applied{0};     ///< operations of other origins, not counting full copies
+  std::uint64_t full_copies_installed{0};  ///< complete copies of another origin's registrations
+  std::uint64_t gaps_seen{0};              ///< updates that were not applied because earlier ones were missing
+  std::uint64_t comparisons_begun{0};      ///< how often this node sent its `root_hash` to a peer
+  std::uint64_t comparisons_different{0};  ///< how often a peer's root hash differed from this node's
+  /// Registrations that were not stored, because a limit in `options` was reached.
+  std::uint64_t registrations_left_out{0};
 };
 
 /// The local state of one origin's registrations.
@@ -60,8 +61,8 @@ struct origin_status {
 /// - a local change is visible here immediately, and is sent with the next `poll_ready`.
 class replicator {
  public:
-  /// `self` is this node, with a higher incarnation than any earlier run. `random` must outlive the replicator. Fails
-  /// with `invalid_argument` for bad options, an empty or too long name, or incarnation 0.
+  /// Creates a replicator. `self` is this node, with a higher incarnation than any earlier run. `random` must outlive
+  /// the replicator. Fails with `invalid_argument` for bad options, an empty or too long name, or incarnation 0.
   [[nodiscard]] static result<std::unique_ptr<replicator>> make(const options& options, origin_id self, prng& random,
                                                                 instant now);
   ~replicator();
@@ -70,19 +71,19 @@ class replicator {
 
   // --- this node's registrations ---
 
-  /// Returns false if the registration already exists. Fails with `limit_exceeded` (naming the limit) or
+  /// Adds a local registration. Returns false if it already exists. Fails with `limit_exceeded` (naming the limit) or
   /// `invalid_argument` (empty key or path), and then changes nothing.
   [[nodiscard]] result<bool> add(const shared_text& key, const entry& entry);
   [[nodiscard]] result<bool> add(std::string_view key, const entry& entry) { return add(shared_text{key}, entry); }
-  /// Returns false if the registration does not exist.
+  /// Removes a local registration. Returns false if it does not exist.
   bool remove(const shared_text& key, const entry& entry);
   bool remove(std::string_view key, const entry& entry) { return remove(shared_text{key}, entry); }
   /// Removes up to `count_max` of this node's own registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max);
   [[nodiscard]] std::size_t own_registration_count() const;
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
-  /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed
-  /// to `forget`, because they may be alive: perhaps this node was the one that was cut off. Fails with
+  /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed to
+  /// `forget`, because they may be alive: perhaps this node was the one that was partitioned from the rest. Fails with
   /// `invalid_argument` unless `next` exceeds both the current incarnation and every incarnation that a peer has
   /// rejected. (`poll_ready` reports the highest rejected one in `ready::forgotten_self`.)
   [[nodiscard]] result<void> reincarnate(incarnation next);
@@ -96,7 +97,8 @@ class replicator {
   /// Sends the member a greeting, which states the version of this node's registrations. The greeting is sent after all
   /// pending local changes. The member requests the changes that it lacks, and sends a greeting back.
   void greet(const origin_id& origin);
-  /// Until the member is up again, this node sends it only answers to its messages. The member's registrations stay.
+  /// Marks the member as unreachable. Until it is up again, this node only answers its messages and sends it nothing
+  /// else. The member's registrations are kept.
   void handle_member_unreachable(const origin_id& origin);
   /// Drops a removed member's registrations, and refuses this and earlier incarnations for `forgotten_horizon`.
   void forget(const origin_id& origin, instant now);
@@ -112,7 +114,8 @@ class replicator {
   /// When to call `handle_tick` next.
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();
-  /// While this is true, call `do_slice` between other inputs; see `options::slice_registrations_max`.
+  /// True while a large job, such as installing a snapshot, is unfinished. Call `do_slice` between other inputs to run
+  /// the job's next step; see `options::slice_registrations_max`.
   [[nodiscard]] bool has_slices() const noexcept;
   void do_slice(instant now);
   /// True if this incarnation has been dropped, but `do_slice` has not removed all of its registrations yet.
@@ -135,7 +138,8 @@ class replicator {
   [[nodiscard]] std::optional<origin_status> status_of(const node_id& node) const;
   /// Visits the known origins whose version is above 0.
   void for_each_origin(const std::function<void(const origin_status&)>& visit) const;
-  /// Equal on two nodes exactly when they know the same versions of the same origins (barring hash collisions).
+  /// A hash of the replicated state. It is equal on two nodes exactly when they know the same versions of the same
+  /// origins (barring hash collisions).
   [[nodiscard]] std::uint64_t root_hash() const noexcept;
   [[nodiscard]] gossip::counters counters() const;
 

@@ -42,15 +42,16 @@ class replicator::state {
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();
 
-  // slices.cpp
+  // slices.cpp: large jobs that run in bounded steps
   [[nodiscard]] bool has_slices() const noexcept { return !table_.retired().empty() || !installations_.empty(); }
   void do_slice(instant now);
   /// The record of an incarnation whose registrations are being dropped, or null.
   [[nodiscard]] origin_record* find_retired(const origin_id& origin) const;
-  /// The record of this node's previous incarnation, while it still has registrations to move. Otherwise null.
+  /// The record of this node's previous incarnation, while some of its registrations have not moved to the new
+  /// incarnation yet. Otherwise null.
   [[nodiscard]] origin_record* former_own() const { return find_retired({self_.node, former_incarnation_}); }
 
-  // reads
+  // Accessors.
   [[nodiscard]] const origin_id& self() const noexcept { return self_; }
   [[nodiscard]] const origin_table& table() const noexcept { return table_; }
   [[nodiscard]] gossip::counters counters() const;
@@ -69,8 +70,8 @@ class replicator::state {
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
   void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
                         snapshot_content content, bool is_chunked, instant now);
-  /// Call it after storing an update or a snapshot in `table_`. Reports any outcome but `done` as an event. Adds the
-  /// origin to `to_refetch_` if its copy here is incomplete and can be repaired.
+  /// Reports the outcome of storing an update or a snapshot in `table_` as an event, unless the outcome is `done`. Adds
+  /// the origin to `to_refetch_` if its copy here is incomplete and can be repaired.
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
@@ -110,8 +111,9 @@ class replicator::state {
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
   }
-  /// `mentioned` must have this node's name. Sets `forgotten_self_` if the peer `from` has removed this node's
-  /// incarnation, knows a higher one, or knows operations that this node never made.
+  /// Checks whether this node needs a new incarnation. `mentioned` must have this node's name. Sets `forgotten_self_`
+  /// if the peer `from` has removed this node's incarnation, knows a higher one, or knows operations that this node
+  /// never made.
   void check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version, bool is_forgotten);
   void supersede(const origin_id& older, const origin_id& newer, instant now);
   /// Sends a `forgotten` message to each of `refused_members_`, or accepts the member if the refusal has expired.
@@ -153,7 +155,7 @@ class replicator::state {
     origin_id source;
     bool asks_for_later_operations{false};
   };
-  std::map<node_id, installation> installations_;  ///< see `origin_record::installing`
+  std::map<node_id, installation> installations_;  ///< the snapshots that are being installed, by origin
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 
   // Output for the next `poll_ready`.

@@ -31,7 +31,8 @@ class sharded {
   /// equal size would all rehash at the same moment.
   [[nodiscard]] static std::size_t index_of(std::uint64_t hash) noexcept {
     constexpr std::uint64_t range = 1U << 16U;
-    const std::uint64_t position = (hash >> 8U) % range;  // Boost's tables use the lowest byte and the highest bits
+    // Choose the shard by bits 8 to 23, because Boost's tables themselves use the hash's lowest byte and highest bits.
+    const std::uint64_t position = (hash >> 8U) % range;
     return position * (position + 2 * range) * shard_count / (3 * range * range);
   }
 

@@ -1,6 +1,6 @@
 // Three jobs take time in proportion to the number of an origin's registrations: dropping them, installing a snapshot,
-// and moving this node's registrations to a new incarnation. They run in bounded steps (*slices*), so that the driver
-// stays responsive.
+// and moving this node's registrations to a new incarnation. They run in bounded steps (*slices*), so that the caller
+// can handle other inputs in between.
 
 #include <algorithm>
 #include <limits>
@@ -26,7 +26,8 @@ void replicator::state::drop_some(origin_record& retired, std::size_t count_max)
   table_.drop_retired(retired, count_max, &moving);
   origin_record& own = *table_.find(self_.node);
   for (registration& moved : moving) {
-    // The registration may no longer fit, because other origins count towards the same limits.
+    // Add the registration under the new incarnation, unless other nodes' registrations have reached a shared limit in
+    // the meantime.
     if (table_.rejection_reason(own, moved.key.view(), moved.entry).empty()) {
       apply_own({std::move(moved), /*removes=*/false});
     }

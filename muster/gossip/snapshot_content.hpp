@@ -22,7 +22,7 @@ class snapshot_content {
   }
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
-  /// Removes the first registration, which must exist.
+  /// Removes and returns the first registration, which must exist.
   [[nodiscard]] registration take() {
     registration first = std::move(parts_.front()[next_++]);
     --size_;

@@ -23,7 +23,7 @@ snapshot_receiver::add_result snapshot_receiver::add(const origin_id& from, chun
   }
   found = transfers_.try_emplace(chunk.origin.node).first;
   incoming_transfer& transfer = found->second;
-  if (transfer.chunk_count == 0) {  // just created
+  if (transfer.chunk_count == 0) {  // the transfer is new, so initialize it
     transfer.origin = chunk.origin;
     transfer.source = from;
     transfer.summary = chunk.summary;

@@ -26,7 +26,8 @@ class snapshot_receiver {
   struct completed_transfer {
     origin_id origin;
     gossip::summary summary;
-    /// Cut off after `registrations_per_origin_max` + 1 elements. The extra one shows that the limit is exceeded.
+    /// The received registrations, truncated after `registrations_per_origin_max` + 1 elements. The extra one shows
+    /// that the limit is exceeded.
     snapshot_content content;
     bool matches_summary{true};
   };
@@ -37,7 +38,7 @@ class snapshot_receiver {
   };
   struct add_result {
     std::optional<completed_transfer> completed;
-    std::optional<request> next;  ///< for the caller to send
+    std::optional<request> next;  ///< a request for more chunks, which the caller must send
   };
   struct failed_transfer {
     origin_id origin;
@@ -68,8 +69,9 @@ class snapshot_receiver {
     std::uint32_t chunk_count{0};
     std::map<std::uint32_t, std::vector<registration>> chunks;
     std::uint32_t next_to_request{0};
-    std::uint64_t received_count{0};  ///< registrations, including those beyond `registrations_per_origin_max`
-    std::uint64_t checksum{0};        ///< of all received registrations
+    /// The number of registrations received, including those beyond `registrations_per_origin_max`.
+    std::uint64_t received_count{0};
+    std::uint64_t checksum{0};  ///< the sum of the hashes of all received registrations
     std::size_t stored_count{0};
     instant deadline;
     unsigned retries{0};

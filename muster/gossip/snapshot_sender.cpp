@@ -20,7 +20,8 @@ std::size_t snapshot_bytes(const origin_table& table, const origin_record& origi
 chunk snapshot_sender::first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                    instant now) {
   auto found = std::ranges::find(snapshots_, origin.id, &stored_snapshot::origin);
-  // `since` returns a value if the log still has all changes after the snapshot's version.
+  // Reuse the stored snapshot if it is recent enough, and if the log still has all changes after the snapshot's version
+  // (`since` then returns a value).
   if (found != snapshots_.end() && found->summary.version >= std::min(version_min, origin.current.version) &&
       (found->summary.version == origin.current.version ||
        table.log().since(origin.last_logged, found->summary.version))) {

@@ -26,7 +26,7 @@ class snapshot_sender {
   /// `transfers_max` snapshots are stored; the least recently used one is evicted.
   [[nodiscard]] chunk first_chunk(const origin_table& table, const origin_record& origin, version version_min,
                                   instant now);
-  /// Empty if there is no snapshot of that version, or if it has no such chunk.
+  /// Returns one chunk of a stored snapshot, or `nullopt` if there is no snapshot of that version or no such chunk.
   [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
                                               instant now);
 

@@ -191,7 +191,8 @@ void replicator::state::relay(ready& out) {
   for (pending_relay& pending : std::exchange(to_relay_, {})) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
-      // With `remaining` above 0, the receivers would ask this node for later operations that it may not have yet.
+      // Clear `remaining` before relaying. Otherwise the receivers would ask this node for later operations that it may
+      // not have yet.
       pending.part.remaining = 0;
       out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }

@@ -41,7 +41,7 @@ struct message {
 /// own.
 class batch_writer {
  public:
-  /// The heading must be within the limits above.
+  /// Appends a message to the batch. Its path and type name must not exceed `path_bytes_max` and `name_bytes_max`.
   void add(const message& item);
   /// Returns the batch, and begins the next.
   [[nodiscard]] bytes take();
@@ -65,7 +65,7 @@ class batch_writer {
   [[nodiscard]] bool holds(std::size_t index, const heading& to) const noexcept;
   void put_number(std::uint64_t value);
   void put_bytes(byte_view content);
-  /// Returns the offset of the text.
+  /// Appends the text with a length prefix, and returns the offset of its first character in `out_`.
   std::uint32_t put_text(std::string_view text);
 
   bytes out_;
@@ -74,18 +74,18 @@ class batch_writer {
   std::array<slot, slot_count> slots_{};
 };
 
-/// Reads a batch. The results are views into it.
+/// Decodes the messages of a batch. The results are views into the batch's bytes.
 class batch_reader {
  public:
   struct entry {
     message item;
     std::size_t slot{0};
-    bool is_new_heading{false};  ///< false: the heading is that of the last entry with this slot
+    bool is_new_heading{false};  ///< if false, the message reuses the heading that is cached in `slot`
   };
 
   explicit batch_reader(byte_view batch) noexcept : in_{batch} {}
 
-  /// Returns nothing at the end, and from the first malformed message on.
+  /// Returns the next message. Returns nothing at the end of the batch, or once a malformed message has been found.
   [[nodiscard]] std::optional<entry> next() noexcept;
   [[nodiscard]] bool failed() const noexcept { return in_.failed(); }
 

@@ -19,10 +19,10 @@ namespace muster::links {
 struct ordering {
   enum class role : std::uint8_t {
     plain,
-    /// An answer goes to a path of its own, but may be for the same actor as a plain message. So the answers and the
-    /// plain messages of one sender do not overtake each other.
+    /// A reply to an ask. It goes to the ask's own path, but may reach the same actor as a plain message. So the
+    /// replies and the plain messages of one sender must not overtake each other.
     answer,
-    barrier,  ///< overtakes nothing
+    barrier,  ///< must not overtake any earlier message
   };
   role kind{role::plain};
   std::uint64_t sender{0};
@@ -40,18 +40,18 @@ class bulk_queue {
   };
   struct piece {
     bytes content;
-    batch whole{};  ///< set in the last piece of a batch
+    batch whole{};  ///< the complete batch; set only in its last piece
   };
 
   [[nodiscard]] bool empty() const noexcept { return batches_.empty(); }
   /// Whether the message must use this queue, because it is large or must not overtake a queued message.
   [[nodiscard]] bool holds_back(const message& item, const ordering& order) const;
-  /// Returns by how many bytes the queue has grown.
+  /// Queues a message, and returns the number of bytes by which the queue has grown.
   std::size_t add(const message& item, const ordering& order);
-  /// Removes and returns the next piece. The queue must not be empty. Once a batch's last piece is taken, its messages
-  /// no longer hold others back.
+  /// Removes and returns the next piece. The queue must not be empty. Once a batch's last piece is taken, later
+  /// messages no longer have to queue behind that batch.
   [[nodiscard]] piece take_piece(std::size_t bytes_max);
-  /// Empties the queue. A batch is returned whole even if pieces of it were taken.
+  /// Removes and returns all batches. Each batch is complete, even if `take_piece` has already returned a part of it.
   [[nodiscard]] std::vector<batch> take_all();
 
  private:
@@ -59,7 +59,7 @@ class bulk_queue {
   using path_counts = std::map<std::string, std::size_t, std::less<>>;
   using sender_counts = std::map<ordering, std::size_t>;
   struct queued_batch {
-    batch sealed{};  ///< empty while the messages are in `open_`
+    batch sealed{};  ///< the encoded batch; empty while it is still being filled in `open_`
     std::vector<path_counts::iterator> paths{};
     std::vector<sender_counts::iterator> senders{};
   };
@@ -67,7 +67,7 @@ class bulk_queue {
   void seal();
 
   std::list<queued_batch> batches_;
-  batch_writer open_;           // the messages of the last batch, unless that is sealed
+  batch_writer open_;           // the last batch, while it is still being filled
   std::size_t taken_bytes_{0};  // how much of the first batch `take_piece` has returned
   path_counts paths_;
   sender_counts senders_;

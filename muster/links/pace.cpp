@@ -9,8 +9,8 @@ namespace muster::links {
 namespace {
 
 constexpr std::uint64_t marks_per_window = 4;
-/// How often a waiting sender repeats its mark. The other node may drop a mark, or lose the credit when it gives up its
-/// direction of the link.
+/// How often a blocked sender repeats its mark (its request for credit). The repetition is needed because the other
+/// node may drop a mark, or discard the queued credit when its direction of the link times out.
 constexpr duration mark_interval = std::chrono::seconds{1};
 constexpr duration mark_all_interval = std::chrono::milliseconds{20};
 constexpr std::size_t paces_max = 16'384;
@@ -32,7 +32,8 @@ std::optional<progress> decode_progress(byte_view input) {
 std::optional<progress> pace::handle_sent(std::size_t size_bytes) noexcept {
   ++sent_.count;
   sent_.size_bytes += size_bytes;
-  // Send a mark after the very first message, because the credit for it reports the mailbox's capacity.
+  // Send a mark (a request for credit) after the very first message, because the credit for it reports the mailbox's
+  // capacity.
   const bool is_due = marked_.count == 0 || (sent_.count - marked_.count) * marks_per_window >= window_ ||
                       (sent_.size_bytes - marked_.size_bytes) * marks_per_window >= bytes_max;
   if (!is_due) return std::nullopt;
@@ -71,7 +72,8 @@ pace* pace_table::find(std::string_view path) {
 pace& pace_table::find_or_add(std::string_view path) {
   if (pace* const known = find(path)) return *known;
   if (paces_.size() >= paces_max) {
-    // An actor whose pace is evicted gets a whole new window. So first evict the paces that await no credit.
+    // The table is full. First evict the entries that are not waiting for credit, because an eviction forgets the
+    // backlog, and lets senders send that actor another full window.
     boost::unordered::erase_if(paces_, [](const auto& entry) { return !entry.second.awaits_credit(); });
     if (paces_.size() > paces_max / 2) paces_.clear();
     backlog_bytes_ = 0;

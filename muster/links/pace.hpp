@@ -38,8 +38,8 @@ class pace {
   static constexpr std::uint64_t bytes_max = std::uint64_t{4} * 1024 * 1024;
   /// The size of the window until the first credit reports the mailbox's capacity.
   static constexpr std::uint64_t first_count_max = 1024;
-  /// How many messages beyond the window still have credit. `has_room` reserves nothing, so several senders may see the
-  /// same room at once.
+  /// How many messages beyond the window the receiver still accepts into a full mailbox. This margin is needed because
+  /// `has_room` reserves nothing, so several senders may see the same free space at once.
   static constexpr std::uint64_t spare_count = 64;
   /// The memory that a waiting message needs besides its content.
   static constexpr std::uint64_t overhead_bytes = 256;
@@ -49,14 +49,15 @@ class pace {
   [[nodiscard]] bool has_room() const noexcept {
     return sent_.count - handled_.count < window_ && sent_.size_bytes - handled_.size_bytes < bytes_max;
   }
-  /// See `message::has_credit`.
+  /// Whether the next message is within the flow control window, so that even a full mailbox accepts it.
   [[nodiscard]] bool has_credit() const noexcept { return sent_.count < credit_end_; }
   [[nodiscard]] bool awaits_credit() const noexcept { return handled_.count < marked_.count; }
   [[nodiscard]] std::uint64_t backlog_bytes() const noexcept {
     return sent_.size_bytes - handled_.size_bytes + (sent_.count - handled_.count) * overhead_bytes;
   }
 
-  /// Each of these three functions returns a mark if the caller must send one now.
+  /// Each of the next three functions may return a *mark*: the totals sent so far. The caller must then send the mark
+  /// to the actor's node, which answers with credit.
   [[nodiscard]] std::optional<progress> handle_sent(std::size_t size_bytes) noexcept;
   [[nodiscard]] std::optional<progress> handle_waiting(instant now) noexcept;
   [[nodiscard]] std::optional<progress> mark_last_message() noexcept;
@@ -67,8 +68,8 @@ class pace {
   progress marked_;
   progress handled_;
   std::uint64_t window_{first_count_max};
-  /// Messages have credit until `sent_.count` reaches this limit. The limit never falls, because a sender may have seen
-  /// room just before the window shrank.
+  /// Messages have credit until `sent_.count` reaches this limit. The limit never falls, because `has_room` may have
+  /// returned true to a sender just before the window shrank.
   std::uint64_t credit_end_{first_count_max + spare_count};
   std::optional<instant> waits_since_;
 };
@@ -77,7 +78,8 @@ class pace {
 /// the actor has room.
 class pace_table {
  public:
-  /// The result is valid until the next call of `find_or_add` or `clear`.
+  /// Returns the flow control state for the actor at `path`, or null. The pointer is valid until the next call of
+  /// `find_or_add` or `clear`.
   [[nodiscard]] pace* find(std::string_view path);
   [[nodiscard]] pace& find_or_add(std::string_view path);
   void clear() noexcept {
@@ -88,10 +90,11 @@ class pace_table {
   /// These two functions forward to `target`, which must be in this table, and update `backlog_bytes`.
   [[nodiscard]] std::optional<progress> handle_sent(pace& target, std::size_t size_bytes) noexcept;
   void handle_credit(pace& target, const progress& credit) noexcept;
-  /// The total backlog of all paces. A handled message still counts until credit for it has arrived.
+  /// The estimated memory of the unhandled messages to all actors in this table. A message counts as unhandled until
+  /// credit for it has arrived.
   [[nodiscard]] std::uint64_t backlog_bytes() const noexcept { return backlog_bytes_; }
-  /// Returns a path and a mark for each pace that has sent messages since its last mark. It is rate-limited, and
-  /// returns nothing if it is called again too soon.
+  /// Returns a path and a mark (a request for credit) for each actor that has been sent messages since its last mark.
+  /// It is rate-limited, and returns nothing if it is called again too soon.
   [[nodiscard]] std::vector<std::pair<std::string_view, progress>> mark_all(instant now);
 
  private:

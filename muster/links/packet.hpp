@@ -18,8 +18,8 @@ inline constexpr std::uint8_t unreadable = 3;
 /// Consecutive messages of one batch that the receiving node could not put into their mailboxes.
 struct refusal {
   std::uint64_t packet{0};  ///< the packet with the batch, or with its last piece
-  std::uint64_t first{0};   ///< the position in the batch, from 0
-  std::uint64_t count{0};   ///< may reach beyond the batch's end
+  std::uint64_t first{0};   ///< the index of the first rejected message in the batch
+  std::uint64_t count{0};   ///< how many were rejected; the range may extend past the batch's end
   std::uint8_t reason{0};
 
   friend bool operator==(const refusal&, const refusal&) = default;
@@ -28,10 +28,10 @@ struct refusal {
 /// Acknowledges the packets of the opposite direction. It includes the refusals, so that a sender never learns that a
 /// packet has arrived without also learning which of its messages were refused.
 struct acknowledgement {
-  std::uint64_t epoch{0};         ///< 0 if no packet has arrived
+  std::uint64_t epoch{0};         ///< the epoch of the acknowledged packets; 0 if no packet has arrived
   std::uint64_t next{0};          ///< all packets before this one have been processed
-  std::uint64_t gap_in_round{0};  ///< the round in which the receiver has detected a gap, or 0
-  bool is_forgotten{false};       ///< the receiver has no record of packets that it has acknowledged
+  std::uint64_t gap_in_round{0};  ///< the `packet::round` in which the receiver found a packet missing, or 0
+  bool is_forgotten{false};       ///< the receiver has lost its state, and no longer knows what it acknowledged
   std::vector<refusal> refusals{};
 
   friend bool operator==(const acknowledgement&, const acknowledgement&) = default;
@@ -40,10 +40,12 @@ struct acknowledgement {
 enum class body_kind : std::uint8_t { none, batch, piece, last_piece };
 
 struct packet {
-  std::uint64_t epoch{0};   ///< rises when the sender gives up; the numbers then begin at 0 again
+  /// Increases when the sender gives up on its unacknowledged packets. Packet numbers then restart at 0.
+  std::uint64_t epoch{0};
   std::uint64_t round{0};   ///< rises when the sender retransmits from its oldest packet; never 0
   std::uint64_t oldest{0};  ///< the first packet for which the sender lacks an acknowledgement
-  std::uint64_t number{0};  ///< without a body: the number of the next packet that has one
+  /// The packet's sequence number. A packet without a body carries the number of the next packet that has a body.
+  std::uint64_t number{0};
   bool wants_ack{false};
   body_kind kind{body_kind::none};
   byte_view body{};
@@ -52,7 +54,7 @@ struct packet {
 };
 
 void encode(const packet& content, byte_writer& out);
-/// The body is a view into `input`. Fails with `corrupt`.
+/// Decodes a packet, whose body is then a view into `input`. Fails with `corrupt` for malformed input.
 [[nodiscard]] result<packet> decode_packet(byte_view input);
 
 }  // namespace muster::links

@@ -13,8 +13,8 @@ namespace {
 constexpr std::size_t packet_bytes_min = 512;
 constexpr std::size_t unacknowledged_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t early_bytes_max = std::size_t{1024} * 1024;
-/// Once an acknowledgement has this many refusals, it stops before the next packet that has any. This keeps it small
-/// enough for any frame.
+/// Limits the refusals in one acknowledgement, so that it fits into any frame. Once the limit is reached, the next
+/// packet with refusals and all later packets are left for a later acknowledgement.
 constexpr std::size_t refusals_per_ack = 256;
 /// The receiver stops accepting packets while it holds this many refusals that the sender has not confirmed.
 constexpr std::size_t refusals_max = 65'536;
@@ -41,7 +41,7 @@ std::optional<byte_view> receiver::handle_packet(const packet& arrived) {
   }
   const bool is_probe = arrived.kind == body_kind::none && arrived.wants_ack;
   if (std::erase_if(refusals_, [&](const refusal& known) { return known.packet < arrived.oldest; }) != 0) {
-    // The remaining refusals may not have fitted into the last acknowledgement.
+    // Send another acknowledgement if refusals remain, because they may not have fitted into the last one.
     must_acknowledge_ = must_acknowledge_ || !refusals_.empty();
   }
   // Never acknowledge a bare acknowledgement, or the exchange would go on forever.

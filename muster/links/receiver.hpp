@@ -17,8 +17,8 @@ void add_refusal(std::vector<refusal>& refusals, std::uint64_t position, std::ui
 ///
 ///     for (auto batch = in.handle_packet(packet); batch; batch = in.handle_delivered(refusals)) deliver(*batch);
 ///
-/// A batch stays valid until the next of these two calls, as long as the packet does. It is acknowledged only after
-/// `handle_delivered`. The other functions may be called in between.
+/// A returned batch may point into the packet, and is valid until the next `handle_packet` or `handle_delivered`. The
+/// batch is acknowledged only after `handle_delivered`. The other functions may be called in between.
 class receiver {
  public:
   /// A batch that comes in pieces and exceeds `batch_bytes_max` is refused as `unreadable`.

@@ -27,7 +27,7 @@ void sender::seal() {
 }
 
 void sender::queue_piece(instant now) {
-  seal();  // a large message must not overtake earlier ones
+  seal();  // queue the open batch first, so that a large message does not overtake earlier ones
   auto [content, whole] = bulk_.take_piece(bulk_window::piece_bytes);
   window_.handle_queued(content.size(), now);
   const body_kind kind = whole.count != 0 ? body_kind::last_piece : body_kind::piece;
@@ -119,7 +119,8 @@ void sender::release_oldest(std::vector<refusal> refusals, instant now) {
 // --- timeouts and lost connections ---
 
 void sender::handle_connection_lost() noexcept {
-  // Probe early only once. Otherwise each probe to a closed port would fail and trigger the next one.
+  // Probe immediately after a lost connection only if no probe has been sent since the last progress. Otherwise each
+  // probe to a closed port would fail and trigger the next one.
   suspects_loss_ = !has_probed_ && !is_idle();
 }
 

@@ -30,12 +30,12 @@ struct loss {
 /// Invariant: each added message is acknowledged without a refusal, or is returned by `take_losses`, or is still held.
 class sender {
  public:
-  /// A sender without an acknowledgement for this long asks the receiver what is missing.
+  /// If no acknowledgement arrives for this long, the sender asks the receiver which packets are missing.
   static constexpr duration probe_interval = std::chrono::milliseconds{200};
 
-  /// A guest's sender differs in two ways. It limits its bytes in flight, because its gateway has a small queue and
-  /// drops the excess. And it counts every acknowledgement as progress, because its receiver may accept no packets for
-  /// a long time.
+  /// Whether the sender runs on a cluster member or on a guest. A guest's sender differs in two ways. It limits its
+  /// bytes in flight, because its gateway has a small queue and drops the excess. And it counts every acknowledgement
+  /// as progress, because its receiver may accept no packets for a long time.
   enum class owner : std::uint8_t { member, guest };
   static constexpr std::size_t guest_bytes_in_flight_max = std::size_t{256} * 1024;
 
@@ -50,13 +50,16 @@ class sender {
   /// caller's earlier message about the type may have been lost.
   [[nodiscard]] bool is_new_name(std::string_view name);
   void handle_ack(const acknowledgement& ack, instant now);
-  /// The transport has refused the packet that `poll_packet` has just returned. It will be returned again.
+  /// Reports that the transport could not send the packet that `poll_packet` has just returned. A later `poll_packet`
+  /// returns that packet again.
   void handle_not_sent(const packet& refused) noexcept;
   /// Makes the next tick probe the receiver, because packets may have been lost.
   void handle_connection_lost() noexcept;
-  /// Call it often while the sender is not idle. Returns true if it has given up.
+  /// Checks the timeouts. Call it often while the sender is not idle. Returns true if the sender has timed out and
+  /// given up on its unacknowledged messages.
   bool handle_tick(instant now);
-  /// Turns all held messages into losses. If one of them still arrives after a later message, the receiver drops it.
+  /// Stops trying to deliver the unacknowledged messages, and moves them to the list that `take_losses` returns. If
+  /// such a message still arrives after a later message, the receiver drops it.
   void give_up();
   /// Removes `message::record` from all held messages. Call it only before any of them has been sent.
   void drop_records();
@@ -70,7 +73,8 @@ class sender {
   [[nodiscard]] bool has_packet() const noexcept;
   [[nodiscard]] bool has_losses() const noexcept { return !losses_.empty(); }
   [[nodiscard]] bool is_idle() const noexcept { return held_count_ == 0; }
-  /// Both totals include the losses that `take_losses` has not returned yet.
+  /// The size and the number of the messages that the sender holds, including the losses that `take_losses` has not
+  /// returned yet.
   [[nodiscard]] std::size_t held_bytes() const noexcept { return held_bytes_; }
   [[nodiscard]] std::size_t held_count() const noexcept { return held_count_; }
 
@@ -78,7 +82,7 @@ class sender {
   struct held_packet {
     body_kind kind{};
     bytes piece{};
-    bulk_queue::batch whole{};  ///< empty in a piece that is not the last
+    bulk_queue::batch whole{};  ///< the complete batch; of a batch in pieces, only the last piece holds it
     instant sent_at{};
 
     [[nodiscard]] byte_view body() const noexcept { return kind == body_kind::batch ? whole.content : piece; }
@@ -98,7 +102,7 @@ class sender {
   owner owner_;
   std::uint64_t epoch_;
   std::uint64_t round_{1};
-  std::uint64_t oldest_{0};         // the number of the first of `packets_`
+  std::uint64_t oldest_{0};         // the sequence number of `packets_.front()`
   std::uint64_t next_{0};           // the packet to send next
   std::uint64_t never_sent_{0};     // the first packet that was never sent
   std::size_t bytes_in_flight_{0};  // the size of the sent, unacknowledged packets

@@ -9,7 +9,7 @@ namespace muster::membership {
 
 /// The health score that a cluster member keeps about itself; 0 is healthy. The score rises with each sign that this
 /// process is slow, and the member then waits longer before it suspects others (the paper "Lifeguard", section IV-A).
-/// Internal to this folder.
+/// Internal to this directory.
 class awareness {
  public:
   explicit awareness(std::size_t score_max) noexcept : max_{score_max} {}

@@ -102,8 +102,8 @@ void participant::protocol::merge_final(const claim& claim, claim_source source)
                 now_ + (source == claim_source::news ? options_.removed_horizon
                                                      : std::min(options_.removed_horizon, sender_ttl)));
   if (source == claim_source::news && has_room) {
-    // A full `departed_` drops records early. This process could then forget the claim, treat it as new when it comes
-    // back, and gossip it again, for ever. That is why the claim is gossiped only if there was room.
+    // Gossip the removal only if `departed_` was not full. A full `departed_` drops records early, so this process
+    // could forget the claim, treat it as new when it comes back, and gossip it again forever.
     announce_departure(member, claim.state);
   }
 }
@@ -112,8 +112,8 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
-      // The claim is outdated, so gossip the newer state. Otherwise the sender may conclude that the member has stopped
-      // serving, and take over its work, such as a singleton.
+      // The sender's claim that the member is unreachable is outdated, so gossip the newer state. Otherwise the sender
+      // may conclude that the member has stopped serving, and take over its work, such as a singleton.
       announce(index);
     }
     return;
@@ -128,7 +128,9 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
         if (!is_newer && entry.state == claim_state::alive) {
           probes_.challenge(entry.member, now_);
         } else if (is_newer) {
-          set_alive(index, claim.counter);  // accept the higher counter, but believe a suspicion only from gossip
+          // Accept the higher counter, but not the suspicion: suspicions are taken only from gossip, not from a peer's
+          // table.
+          set_alive(index, claim.counter);
         }
       } else if (!is_newer && entry.state == claim_state::suspect) {
         if (auto& suspicion = suspicions_.at(index); claim.accuser.value() != 0 && suspicion.confirm(claim.accuser)) {
@@ -249,7 +251,7 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
   announce(index, accuser);
   if (accuser == self_->incarnation) {
     ++counters_.suspicions;
-    // The probe carries the suspicion, so the suspect can refute it immediately.
+    // Probe the suspect. The probe carries the suspicion, so the suspect can refute it immediately.
     start_probe(index, /*is_urgent=*/false);
   } else {
     // Besides the accuser, a few members should ping the suspect, to confirm the suspicion or get a refutation. Each
@@ -262,8 +264,8 @@ void participant::protocol::set_suspect(slot index, std::uint32_t counter, incar
 
 void participant::protocol::set_unreachable(slot index, std::uint32_t counter, bool should_announce) {
   // The members may have voted that this member is *silenced*: it has stopped serving, and others may take over its
-  // work. A higher counter shows that someone has reached it since then, so those votes are invalid. Setting the member
-  // alive for a moment discards them.
+  // work. A higher counter shows that another member has reached it since then, so those votes are invalid. Setting the
+  // member alive for a moment discards them.
   if (majority_lease_ && counter != table_.at(index).counter &&
       majority_lease_->votes().has_silenced(*table_.at(index).member)) {
     set_alive(index, counter);
@@ -285,7 +287,8 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
   }
   if (should_announce) announce(index);
   if (was_reachable && majority_lease_ && !majority_lease_->is_stopped(index)) {
-    // Probe once more: if the member's host refuses the connection, the member is silenced without waiting for votes.
+    // Probe once more. If the member's host refuses the connection, the process has stopped, and others may take over
+    // its work without waiting for votes.
     start_probe(index, /*is_urgent=*/true);
   } else if (was_reachable && !majority_lease_) {
     out_.silenced.push_back(table_.at(index).member);

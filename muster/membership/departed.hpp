@@ -16,7 +16,7 @@ namespace muster::membership {
 
 /// Remembers the members that have left the cluster or were removed, by name and incarnation, so that stale gossip
 /// cannot bring them back. Each record expires. When the list is full, the record closest to expiry is dropped.
-/// Internal to this folder.
+/// Internal to this directory.
 class departed {
  public:
   struct record {
@@ -28,7 +28,7 @@ class departed {
 
   explicit departed(std::size_t count_max) : count_max_{count_max} {}
 
-  /// Does nothing if the incarnation is already recorded.
+  /// Records a member that has left or was removed. Does nothing if the incarnation is already recorded.
   void add(member_ptr member, claim_state state, instant forget_at);
   [[nodiscard]] record* find(std::string_view name, incarnation number);
   [[nodiscard]] const record* find(std::string_view name, incarnation number) const;

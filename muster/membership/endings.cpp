@@ -51,7 +51,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
     ++counters_.other_cluster;
     return;
   }
-  if (phase_ == phase::leaving) {  // the sender has removed us, so it knows that we are leaving
+  if (phase_ == phase::leaving) {  // The sender has already removed us, which counts as its confirmation of our leave.
     std::erase_if(leave_->unconfirmed, [&](const member_ptr& member) {
       return member->name == message.from.name && member->incarnation == message.from.incarnation;
     });
@@ -154,9 +154,9 @@ void participant::protocol::handle_leave(instant now) {
   }
   announce_departure(self_, claim_state::left);
 
-  // A process that has not answered our `hello` yet may still add us as a member. So send it a farewell, which follows
-  // the `hello` on the same connection.
-  const auto called = seeds_.called_non_members();
+  // A process that has not answered our `hello` yet may still add us as a member. So notify it that we have left. That
+  // notice follows the `hello` on the same connection.
+  const auto called = seeds_.contacted_non_members();
   const message farewell{
       .from = header_to(incarnation{}), .body = gossip{}, .news = {final_claim(*self_, claim_state::left)}};
   for (const std::string& address : called) post(/*to=*/nullptr, address, traffic::bulk, encode(farewell));
@@ -168,7 +168,8 @@ void participant::protocol::handle_leave(instant now) {
   });
 
   continue_leave();
-  // A member that does not know us has no address for its confirmation. So wait only for those that know us, if any do.
+  // Wait for confirmations of our leave only from the members that know us, if there are any. The other members do not
+  // have our address, so they cannot reply.
   const auto knows_us = [&](const member_ptr& member) { return table_.at(table_.find(*member)).knows_us; };
   if (std::ranges::any_of(leave_->unconfirmed, knows_us)) std::erase_if(leave_->unconfirmed, std::not_fn(knows_us));
   run_timers();

@@ -15,13 +15,13 @@ void lost_seeds::handle_answer(const std::string& address, std::string_view memb
   if (const auto found = seeds_.find(address); found != seeds_.end()) found->second = {std::string{member_address}};
 }
 
-void lost_seeds::handle_own_call(const std::string& address) {
+void lost_seeds::handle_own_hello(const std::string& address) {
   const auto found = seeds_.find(address);
   if (found != seeds_.end() && found->second.member_address == address) found->second = {};
 }
 
-// A seed counts as lost as soon as its connection breaks. If a new process already has the port, it ignores the probes
-// for the old process, so the failure detector would take seconds.
+// A seed counts as lost as soon as its connection breaks, without waiting for the failure detector. That could take
+// seconds, because a restarted seed on the same port silently ignores the probes for its old incarnation.
 void lost_seeds::handle_connection_lost(std::string_view member_address, instant now) {
   for (auto& [address, answer] : seeds_) answer.has_lost_connection |= answer.member_address == member_address;
   review(now);

@@ -23,7 +23,7 @@ class lost_seeds {
   void add(const std::string& address) { seeds_.try_emplace(address, last_answer{address}); }
   /// Records that a hello to this seed has reached our own process. The seed is not contacted again, unless another
   /// member has also answered at its address.
-  void handle_own_call(const std::string& address);
+  void handle_own_hello(const std::string& address);
   /// Records that the member at `member_address` has answered a hello to the seed `address`. The two differ if the seed
   /// is an alias. `member_address` is empty if the answer was a refusal.
   void handle_answer(const std::string& address, std::string_view member_address);

@@ -79,9 +79,9 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
   // members (like Raft's joint consensus: Ongaro, Ousterhout, USENIX ATC 2014, section 6). If no member is known to be
   // established, for example when all start together, every vote is required.
   if (knows_established()) {
-    // A newcomer adds its own vote to those of the established members, so it serves even if they are split in half.
-    // Once the other half is removed, nothing else can break that tie. So the established members then win the tie if a
-    // newcomer agrees with them.
+    // Suppose that a partition splits the established members in half. A newcomer still serves, because it counts its
+    // own vote too. The established members on its side remain tied, and nothing else can break the tie once the other
+    // half has been removed. So they then win the tie if a newcomer agrees with them.
     const bool follows_newcomer =
         is_self_established_ && !absent_voters_.empty() && std::ranges::any_of(voters_, [&](const auto& entry) {
           return !entry.second.is_established && entry.second.has_answered && agrees(entry.second);
@@ -135,9 +135,11 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent_voter& absentee) {
     return absentee.name == member->name || (absentee.has_answered && absentee.address == member->address);
   };
-  // When a lone participant meets a member, it cannot tell who joins whom, so it counts as a newcomer again.
+  // A participant that was alone becomes a newcomer again when it meets a member, because it cannot know which of the
+  // two is joining the other's cluster.
   is_self_established_ = is_self_established_ && !voters_.empty();
-  // A process has ended if a new member has taken its name, or the address at which it used to answer.
+  // Stop counting a removed member as a vote against us if the new member has taken its name, or the address at which
+  // it used to answer. Either shows that the old process has exited.
   std::erase_if(absent_voters_, matches);
   votes_.add(member, now);
   // `votes_` keeps a separate count of votes between us and each other member Y. In that count, the new member can vote
@@ -172,7 +174,7 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
 void majority_lease::set_unreachable(slot index, instant now) {
   voter& voter = voters_.at(index);
   if (voter.added_at == now) {
-    // The member is unreachable from the start, so take back the support that `add` assumed.
+    // The member is unreachable from the start, so cancel the support that `add` assumed.
     voter.supported_at = instant::min();
   }
   voter.unreachable_since = now;
@@ -244,7 +246,8 @@ void majority_lease::handle_answer(slot from, std::uint64_t sequence, bool calls
 // --- decisions ---
 
 instant majority_lease::established_at() const {
-  // Use only the join times of current members. Otherwise short-lived jobs would keep the others newcomers for ever.
+  // Use only the join times of current members. Otherwise a series of short-lived members would keep restarting the
+  // wait, and no member would ever become established.
   instant since = stable_since_;
   for (const auto& [index, entry] : voters_) since = std::max(since, entry.added_at);
   return since + majority_delay_;

@@ -18,17 +18,17 @@ namespace muster::membership {
 
 /// With `options::keep_majority`: decides whether this participant (the local member) may *serve*, that is, do work
 /// that only one side of a network split may do. It also decides which members are *silenced*, that is, have certainly
-/// stopped serving. Internal to this folder. All times come from the clock of the driver (the code that runs the
+/// stopped serving. Internal to this directory. All times come from the clock of the driver (the code that runs the
 /// participant), so they include pauses of the process.
 ///
 /// A *lease* is a time span of half of `majority_delay`. A participant serves while a majority has answered pings that
 /// it sent within the last lease, and none of these answers called it unreachable. Time counts from the ping, not from
 /// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
-/// This majority decides which side of a split continues. But two members with different member tables can each find
-/// a majority. So `vote_ledger` also keeps one count of votes against every other member: who sides with this
-/// participant, and who with that member? So while this participant serves and has silenced a member, that member
-/// cannot win its own count and does not serve.
+/// This majority decides which side of a split continues. But two members with different member tables can each find a
+/// majority. So `vote_ledger` also keeps one count of votes against every other member: it compares the members that
+/// side with this participant and those that side with that member. As a result, while this participant serves and has
+/// silenced a member, that member cannot win its own count and does not serve.
 class majority_lease {
  public:
   using slot = member_table::slot;
@@ -53,7 +53,8 @@ class majority_lease {
   [[nodiscard]] bool trusts_refusal(slot index) const {
     return voters_.at(index).has_answered || voters_.at(index).has_refused;
   }
-  /// False if another call of `set_stopped` would change nothing.
+  /// Whether a refused connection to the member is still worth reporting. False if another call of `set_stopped` would
+  /// change nothing.
   [[nodiscard]] bool wants_refusal(slot index) const {
     return !voters_.at(index).is_stopped && !voters_.at(index).has_refused_early;
   }
@@ -65,7 +66,8 @@ class majority_lease {
   /// answered, and its port is closed. Without proof of its exit, the member still counts as a vote against serving
   /// until it is removed.
   [[nodiscard]] bool is_on_no_side(slot index) const;
-  /// Whether `update` has reported this member as silenced, and that still holds.
+  /// Whether `update` has reported the member as silenced (certain to have stopped serving), and that report is still
+  /// valid.
   [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
 
   /// Whether this participant is established, that is, no longer a newcomer; see `voter::is_established`.
@@ -74,7 +76,7 @@ class majority_lease {
   void set_says_established(slot index) { voters_.at(index).says_established = true; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
-  /// Whether this participant, when it answers `asker`, may support it: vote that `asker` may serve.
+  /// Whether this participant may vote, in its answer to `asker`, that `asker` may keep serving.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
   /// The number of members to pass as `options::former_size` when this process rejoins as a new incarnation.
   [[nodiscard]] std::size_t size_to_remember() const;
@@ -94,14 +96,16 @@ class majority_lease {
   struct changes {
     std::optional<bool> serves;
     std::vector<slot> silenced;
-    /// This participant is in the majority, but has to rejoin as a new incarnation. A removed member may still run, and
-    /// this participant lacks the votes to silence it. No more votes will come: the removal is already confirmed.
+    /// True if this participant must rejoin as a new incarnation although it is in the majority. That happens when a
+    /// removed member may still be running, and too few votes prove that it has stopped serving. No more votes will
+    /// come, because the other members have already confirmed the removal.
     bool must_rejoin{false};
-    std::vector<slot> to_probe;  ///< see `set_stopped`
+    std::vector<slot> to_probe;  ///< members to probe again, to confirm an early refusal; see `set_stopped`
   };
   /// Returns the changes since the last call.
   [[nodiscard]] changes update(instant now);
-  /// When this participant stops serving if it gets no more messages; `now` if it does not serve.
+  /// Returns the time at which this participant will stop serving if it gets no more messages, or `now` if it is not
+  /// serving.
   [[nodiscard]] instant serves_until(instant now) const;
   /// The time until which at least `count` other members support this participant. `count` must be above zero.
   [[nodiscard]] instant supported_until(std::size_t count) const;
@@ -125,7 +129,8 @@ class majority_lease {
     std::vector<vote_request> unanswered;
     instant due_at{instant::min()};        ///< when to ask for its vote again
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
-    bool has_refused_early{false};         ///< see `set_stopped`
+    /// A connection was refused too soon after `add` to prove that the member has exited; see `set_stopped`.
+    bool has_refused_early{false};
     std::optional<instant> unreachable_since;
   };
   /// An established member that was removed while this participant had no majority. It may still be alive on the other
@@ -148,15 +153,15 @@ class majority_lease {
   /// both `voter_set`s, with `own_tie_break` for ties. If no established member is known, all members must agree.
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
-  /// True only for a newcomer. Counts the members that agree and have reported themselves as established, and returns
-  /// whether they outnumber all members that disagree.
+  /// Whether the members that agree and report themselves as established outnumber all members that disagree. Always
+  /// false once this participant is established itself.
   template <typename Agrees>
   [[nodiscard]] bool is_backed_by_established(const Agrees& agrees) const;
   /// Whether this participant is established itself, or knows an established member.
   [[nodiscard]] bool knows_established() const;
   /// Whether a majority has answered, with support, pings that were sent at or after `since`.
   [[nodiscard]] bool has_majority(instant since) const;
-  /// While this participant is a newcomer, its member table may be incomplete, so it loses a tied vote.
+  /// Returns the rule for a tied vote. A newcomer always loses a tie, because its member table may be incomplete.
   [[nodiscard]] tie_break own_tie_break() const noexcept {
     return is_self_established_ ? tie_break::lowest_address_wins : tie_break::loses;
   }
@@ -165,7 +170,7 @@ class majority_lease {
   void end_waiting_periods(instant now);
   /// When the present members become established, if none joins or fails until then.
   [[nodiscard]] instant established_at() const;
-  /// Whether to report this member as silenced now.
+  /// Marks an unreachable member as silenced if it has certainly stopped serving. Returns true if this call marked it.
   [[nodiscard]] bool try_silence(voter& voter, instant now);
   /// The next time after `now` at which a vote expires.
   [[nodiscard]] instant next_expiry(instant now) const;
@@ -177,7 +182,7 @@ class majority_lease {
   incarnation own_incarnation_;
   duration head_start_min_;       // a member that started this long before us counts as established
   bool may_have_majority_;        // false from a rejoin until the first `add`, so that we do not serve alone
-  std::map<slot, voter> voters_;  // all but this participant
+  std::map<slot, voter> voters_;  // all members except this participant
   std::vector<absent_voter> absent_voters_;
   bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`
   instant stable_since_;             // since this time all members have supported this participant

@@ -17,7 +17,7 @@ class member_pool {
   /// Returns the member with exactly these values, creating it if necessary.
   [[nodiscard]] member_ptr share(std::string_view name, incarnation number, std::string_view address, byte_view meta);
 
-  /// Also counts members that are no longer in use, until the pool purges their entries.
+  /// The number of pooled members, including unused ones that have not been purged yet.
   [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
 
  private:

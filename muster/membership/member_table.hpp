@@ -17,7 +17,7 @@ namespace muster::membership {
 /// The current members of the cluster, as this participant (the local member) knows them. A *slot* is an index into the
 /// table, and slot 0 holds the participant itself. The table also keeps a digest (hashes of its content, for comparing
 /// with peers) and the order in which the members are pinged. It takes about 45 bytes per member, plus the shared
-/// member object. Internal to this folder.
+/// member object. Internal to this directory.
 ///
 /// Invariants: names and addresses are unique, and the digest matches the content.
 class member_table {
@@ -34,7 +34,7 @@ class member_table {
   };
 
   [[nodiscard]] const entry& at(slot index) const { return entries_[index]; }
-  /// Neither the name nor the address may be in the table already.
+  /// Adds a member and returns its slot. Neither its name nor its address may be in the table already.
   slot add(member_ptr member, claim_state state, std::uint32_t counter, prng& random);
   void remove(slot index);
   void set(slot index, claim_state state, std::uint32_t counter);
@@ -42,7 +42,7 @@ class member_table {
 
   [[nodiscard]] slot find_name(std::string_view name) const;
   [[nodiscard]] slot find_address(std::string_view address) const;
-  /// Returns `none` unless both the name and the incarnation match.
+  /// Returns the slot of the member with this name and incarnation, or `none`.
   [[nodiscard]] slot find(std::string_view name, incarnation number) const;
   [[nodiscard]] slot find(const member& member) const { return find(member.name, member.incarnation); }
   /// Speeds up the lookups of the members that `claims` (incoming gossip) mention, by prefetching their entries. A
@@ -50,7 +50,7 @@ class member_table {
   void prefetch(std::span<const claim> claims) const;
 
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
-  /// Includes suspected members.
+  /// The number of reachable members, including those that are only suspected.
   [[nodiscard]] std::size_t reachable() const noexcept { return size_ - unreachable_; }
   [[nodiscard]] std::size_t unreachable() const noexcept { return unreachable_; }
   [[nodiscard]] std::size_t suspected() const noexcept { return suspected_; }
@@ -66,7 +66,7 @@ class member_table {
   /// Picks a random other member for which `is_eligible(slot)` is true, or returns `none`.
   template <typename Predicate>
   [[nodiscard]] slot pick(prng& random, const Predicate& is_eligible) const {
-    // Most slots are eligible. If a few random tries fail, scan from a random position.
+    // Try a few random slots first, because most slots are eligible. If all tries fail, scan from a random position.
     constexpr int tries = 16;
     for (int i = 0; i < tries; ++i) {
       const auto index = static_cast<slot>(random.below(entries_.size()));

@@ -24,9 +24,9 @@ inline constexpr std::uint8_t handshake_version = 0;
 /// How many bytes a claim takes in `message::news` or `records::table`.
 [[nodiscard]] std::size_t encoded_bytes(const claim& claim) noexcept;
 
-/// The strings and blobs in the result are views into `input`. Fails with `incompatible` for an unknown version or
-/// kind, and with `corrupt` for malformed input or an oversized field. Allocates at most a small multiple of the
-/// input's size.
+/// Decodes a message. The strings and blobs in the result are views into `input`. Fails with `incompatible` for an
+/// unknown version or kind, and with `corrupt` for malformed input or an oversized field. Allocates at most a small
+/// multiple of the input's size.
 [[nodiscard]] result<message> decode(byte_view input);
 
 }  // namespace muster::membership

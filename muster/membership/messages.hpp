@@ -28,12 +28,13 @@ struct claim {
   claim_state state{};
   std::string_view name;
   membership::incarnation incarnation;
-  std::uint32_t counter{0};    ///< SWIM's incarnation number: the member raises it to refute a claim; 0 when final
+  /// SWIM's incarnation number, which the member raises to refute a claim. It is 0 for `left` and `removed`.
+  std::uint32_t counter{0};
   std::string_view address{};  ///< may be empty; a `records` message gives it for each current member
   byte_view meta{};            ///< the member's metadata; sent only together with `address`
   /// For `suspect`: the member whose ping got no answer, or zero. Receivers count the distinct accusers.
   membership::incarnation accuser{};
-  std::uint32_t ttl_s{0};  ///< for final claims: how long the sender will remember the claim
+  std::uint32_t ttl_s{0};  ///< for `left` and `removed`: how long the sender will remember the claim
 
   friend bool operator==(const claim& left, const claim& right) noexcept;
 };
@@ -60,7 +61,7 @@ struct introduction {
   version_range versions;
   std::string_view address;
   byte_view meta;
-  std::uint32_t counter{0};  ///< see `claim::counter`
+  std::uint32_t counter{0};  ///< the sender's refutation counter; see `claim::counter`
   friend bool operator==(const introduction& left, const introduction& right) noexcept;
 };
 
@@ -110,7 +111,7 @@ enum class hello_purpose : std::uint8_t {
 /// address by now, so these keys let the receiver check that it belongs to the sender's cluster.
 struct search {
   std::uint64_t lost_key{0};           ///< the lost member's `identity_key`, or 0
-  std::uint64_t lost_name{0};          ///< the `identity_key` of its name with incarnation 0, or 0
+  std::uint64_t lost_name{0};          ///< the `identity_key` of the lost member's name with incarnation 0; or 0
   std::vector<std::uint64_t> seeds{};  ///< the `identity_key`, with incarnation 0, of each of the sender's seeds
   friend bool operator==(const search&, const search&) = default;
 };
@@ -119,8 +120,9 @@ struct hello {
   hello_purpose purpose{};
   std::uint64_t sequence{0};
   introduction sender;
-  std::uint64_t root{0};                       ///< for `compare`: the hash of the sender's member table
-  std::optional<membership::search> search{};  ///< releases before 0.4.0 neither send nor read it
+  std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
+  /// Set if the hello goes to the last known address of a lost member. Releases before 0.4.0 neither send nor read it.
+  std::optional<membership::search> search{};
   friend bool operator==(const hello&, const hello&) = default;
 };
 
@@ -174,7 +176,7 @@ struct records {
 struct removed_notice {
   introduction sender;
   std::uint64_t side_size{0};         ///< how many members the sender reaches, itself included
-  std::string_view side_lowest;       ///< the lowest address among them
+  std::string_view side_lowest;       ///< the lowest address among the members that the sender reaches
   bool is_answer{false};              ///< this notice answers one that the receiver sent
   membership::incarnation successor;  ///< the incarnation that now has the receiver's name or address, or zero
   std::string_view successor_name;
@@ -187,7 +189,7 @@ using body = std::variant<ping, ack, ping_request, nack, gossip, hello, refused,
 struct message {
   header from;  ///< also holds the intended receiver, `from.to`
   membership::body body;
-  std::vector<claim> news;  ///< only in messages that require membership
+  std::vector<claim> news;  ///< piggybacked gossip; only in the kinds of message that require membership
   friend bool operator==(const message&, const message&) = default;
 };
 

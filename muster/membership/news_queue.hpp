@@ -13,11 +13,11 @@
 namespace muster::membership {
 
 /// The news that the local member still has to gossip. Each item is a `claim` about the state of a member, and there is
-/// at most one item for each incarnation (run) of a member. The item that has been sent least often goes first
-/// (SWIM, section 4.1); at a tie, the newest does. An item is dropped once it has been sent often enough.
+/// at most one item for each incarnation (run) of a member. The item that has been sent least often goes first (SWIM,
+/// section 4.1); at a tie, the newest does. An item is dropped once it has been sent often enough.
 ///
 /// When many members join at once, the queue holds an item for each. So items are kept small (about 60 bytes), and an
-/// empty queue frees its memory. Internal to this folder.
+/// empty queue frees its memory. Internal to this directory.
 class news_queue {
  public:
   /// The stored form of a `claim`; messages.hpp explains `counter`, `accuser` and `ttl_s`.
@@ -29,7 +29,7 @@ class news_queue {
     std::uint32_t ttl_s{0};
   };
 
-  /// Replaces any queued item about the same incarnation.
+  /// Queues an item, replacing any queued item about the same incarnation.
   void put(item news);
   void clear();
 
@@ -62,10 +62,10 @@ class news_queue {
   slot_index by_member_;
   std::vector<std::deque<slot>> by_transmissions_;  // indexed by the number of transmissions; newest item first
   std::vector<slot> taken_;                         // the items between `take` and `mark_sent`, in order
-  std::uint64_t next_age_{~std::uint64_t{0}};       // counts down
+  std::uint64_t next_age_{~std::uint64_t{0}};       // the `age` of the next item; counts down
 };
 
-/// The claim's name, address and metadata are views into `*news.member`.
+/// Converts a queued item to a claim. The claim's name, address and metadata are views into `*news.member`.
 [[nodiscard]] claim to_claim(const news_queue::item& news) noexcept;
 
 }  // namespace muster::membership

@@ -25,7 +25,8 @@ struct options {
   membership::incarnation incarnation;  ///< identifies this run of the process; from `make_incarnation`; not zero
   std::string address;                  ///< how others reach this process; not empty, address_bytes_max at most
   bytes meta;                           ///< metadata that all members can read; meta_bytes_max at most
-  std::string cluster;                  ///< a process of another cluster is refused; not empty
+  /// The cluster's name, which must not be empty. A process with a different cluster name cannot join.
+  std::string cluster;
   /// The addresses to join, which may include this process's own. Without seeds, the process starts a new cluster.
   std::vector<std::string> seeds;
   /// The address of the member that told this process to rejoin (`rejoin::invited_by`); may be empty. The first join
@@ -39,8 +40,9 @@ struct options {
   bool has_just_started{true};
   /// With keep_majority: how many members the cluster had before this process got `ready::must_leave` or
   /// `ready::rejoin`. Take it from `status::size_to_remember`. The process does not serve (see keep_majority) until it
-  /// has found that cluster again. It has found it when a member that can reach a majority confirms that the process
-  /// may serve, or when more than former_size / 2 members answer the process (counting the process itself).
+  /// has found that cluster again. Either of two things proves that:
+  /// - a member that can reach a majority confirms that the process may serve;
+  /// - more than former_size / 2 members answer the process, counting the process itself.
   std::size_t former_size{0};
   /// If true, only the side of a partition that has a majority of the members keeps *serving*, that is, doing work that
   /// only one side may do. The minority stops serving (`ready::serves`) and later gets `ready::must_leave`. The
@@ -70,7 +72,8 @@ struct options {
   duration pause_threshold{std::chrono::seconds{1}};
 
   // Dissemination.
-  duration gossip_interval{std::chrono::milliseconds{100}};  ///< used while there is news to spread
+  /// The time between gossip rounds while there are changes to spread.
+  duration gossip_interval{std::chrono::milliseconds{100}};
   std::size_t gossip_fanout{3};
   std::size_t retransmit_factor{4};  ///< SWIM's lambda: each member sends news lambda * log10(members + 1) times
   /// How often a process compares its table of members with that of a random member.
@@ -90,11 +93,13 @@ struct options {
   duration majority_delay{std::chrono::seconds{10}};
 
   // Size limits.
-  std::size_t message_bytes_max{1400};                  ///< for a probe or gossip message; 1024 to 65,536
-  std::size_t chunk_bytes_max{std::size_t{16} * 1024};  ///< for a message with part of the member table; 2048 to 65,536
+  std::size_t message_bytes_max{1400};  ///< The size limit for a probe or a gossip message, from 1024 to 65,536.
+  /// The size limit for a message that carries part of the member table, from 2048 to 65,536.
+  std::size_t chunk_bytes_max{std::size_t{16} * 1024};
   std::size_t members_max{20'000};
-  std::size_t removed_max{16'384};         ///< removed incarnations that are remembered
-  std::size_t former_addresses_max{1024};  ///< addresses of removed members, retried so that partitions heal
+  std::size_t removed_max{16'384};  ///< how many removed incarnations are remembered
+  /// How many addresses of removed members are kept. They are contacted periodically, so that partitions heal.
+  std::size_t former_addresses_max{1024};
   std::size_t seeds_max{64};
 
   /// Lets the simulated processes of a test share their `member` objects, to save memory. May be null.
@@ -110,7 +115,8 @@ struct options {
   bool may_form_cluster{true};  ///< the initial value for `participant::set_may_form_cluster`
 };
 
-/// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.
+/// Validates the options. Fails with `invalid_argument` and a message that names the option, its value and the allowed
+/// values.
 [[nodiscard]] result<void> validate(const options& options);
 
 }  // namespace muster::membership

@@ -36,25 +36,27 @@ namespace muster::membership {
 /// - the size of every message, table and list has an upper limit.
 class participant {
  public:
-  /// `random` and `options.pool` must outlive the participant. Fails with `invalid_argument` for bad options.
+  /// Creates a participant. `random` and `options.pool` must outlive the participant. Fails with `invalid_argument` for
+  /// bad options.
   [[nodiscard]] static result<std::unique_ptr<participant>> make(options options, prng& random, instant now);
   ~participant();
   participant(const participant&) = delete;
   participant& operator=(const participant&) = delete;
 
-  /// `authenticated_name` is the sender's name from its certificate, or empty if the transport has none. A message that
-  /// claims another name is counted and dropped.
+  /// Handles a message from a peer. `authenticated_name` is the sender's name from its certificate, or empty if the
+  /// transport has none. A message that claims another name is counted and dropped.
   void handle_message(byte_view content, std::string_view authenticated_name, instant now);
-  /// The connection to a peer broke without a graceful close. Starts direct and indirect probes immediately.
+  /// Reports that the connection to a peer broke without a graceful close. Starts direct and indirect probes
+  /// immediately.
   void handle_connection_lost(std::string_view address, instant now);
-  /// The host of `address` refused a connection, so no process listens there. If all indirect probes are refused too,
-  /// the member becomes unreachable immediately.
+  /// Reports that the host of `address` refused a connection, so no process listens there. If all indirect probes are
+  /// refused too, the member becomes unreachable immediately.
   void handle_connection_refused(std::string_view address, instant now);
   /// Reports that a process listens at `address`. If this participant is a seed and is still joining, it waits for that
   /// process to answer; see `options::silent_seed_timeout`.
   void handle_connection_accepted(std::string_view address, instant now);
-  /// While this is false, a joining participant keeps calling its seeds, and joins only a process that answers. It
-  /// neither starts a cluster alone, nor lets another process join it.
+  /// Sets whether this participant may start a new cluster. If it may not, it keeps contacting its seeds until one
+  /// answers, and does not let another process join it in the meantime.
   void set_may_form_cluster(bool is_allowed) noexcept;
   /// Leaves gracefully: notifies other members, then reports `ready::left` within `options::leave_timeout`.
   void handle_leave(instant now);

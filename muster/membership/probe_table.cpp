@@ -45,7 +45,8 @@ void probe_table::consider_as_ring_successor(slot index) {
 }
 
 void probe_table::challenge(const member_ptr& member, instant now) {
-  constexpr std::size_t challenged_max = 4096;  // members over this limit come up again in a later comparison of tables
+  // Members beyond this limit are not queued. A later comparison of member tables finds them again.
+  constexpr std::size_t challenged_max = 4096;
   if (challenged_.size() < challenged_max) {
     challenged_.push_back(member);
     next_challenge_ = std::min(next_challenge_, now);
@@ -53,7 +54,8 @@ void probe_table::challenge(const member_ptr& member, instant now) {
 }
 
 std::vector<probe_table::slot> probe_table::take_challenged(instant now) {
-  constexpr std::size_t batch_size = 16;  // after a long partition there may be thousands of challenges
+  // Probe in small batches, because thousands of members may be queued after a long partition.
+  constexpr std::size_t batch_size = 16;
   next_challenge_ = instant_never;
   std::vector<slot> batch;
   for (std::size_t i = 0; i < batch_size && !challenged_.empty(); ++i) {

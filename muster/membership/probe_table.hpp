@@ -19,7 +19,7 @@
 namespace muster::membership {
 
 /// Tracks a participant's pending probes and link checks, and chooses the members to probe next. The caller sends the
-/// messages and sets the timeouts. A member is the target of at most one `probe`. Internal to this folder.
+/// messages and sets the timeouts. A member is the target of at most one `probe`. Internal to this directory.
 class probe_table {
  public:
   using slot = member_table::slot;
@@ -42,7 +42,7 @@ class probe_table {
     bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
     bool asked_relays{false};      ///< indirect probes were requested
     bool refused{false};           ///< our own connection to the target was refused
-    bool trusts_refusal{false};    ///< the result of `protocol::trusts_refusal` when it was refused
+    bool trusts_refusal{false};    ///< whether that refusal proves an exit; see `protocol::trusts_refusal`
     std::uint8_t resend_count{0};  ///< resends after a broken connection
     std::vector<relay> relays{};
 
@@ -66,8 +66,8 @@ class probe_table {
   // --- choosing targets ---
   void schedule_probe(instant deadline) noexcept { next_probe_ = deadline; }
   [[nodiscard]] bool is_probe_due(instant now) const noexcept { return next_probe_ <= now; }
-  /// Every second call returns the *ring successor*: the next reachable member after this participant, in the cyclic
-  /// order of `member::key`. The other calls return `none`.
+  /// Chooses the target of every second probe. Every second call returns the *ring successor*: the next reachable
+  /// member after this participant, in the cyclic order of `member::key`. The other calls return `none`.
   [[nodiscard]] slot take_ring_turn();
   void add_to_ring(slot index);
   void remove_from_ring(slot index) noexcept;
@@ -86,7 +86,8 @@ class probe_table {
   /// Ends the probe, if it is still under way.
   std::optional<probe> take(std::uint64_t sequence);
   void handle_nack(const member& from, const nack& nack);
-  /// Returns the probes that were waiting for the relay at `address`.
+  /// Records that the relay at `address` has refused our connection. Returns the probes that were waiting for that
+  /// relay.
   [[nodiscard]] std::vector<std::uint64_t> mark_relay_down(std::string_view address);
 
   // --- probes on behalf of other members ---
@@ -103,12 +104,12 @@ class probe_table {
   [[nodiscard]] bool begin_link_check(slot index, const member_ptr& target, instant now);
   /// Returns the member to ping, or null if no ping is due. Appends to `changes` when the link becomes broken.
   [[nodiscard]] member_ptr continue_link_check(slot index, instant now, std::vector<link_change>& changes);
-  /// Appends to `changes` if the link was broken.
+  /// Stops checking the direct link to a member. If the link was reported as broken, appends its recovery to `changes`.
   void end_link_check(slot index, std::vector<link_change>& changes);
 
  private:
   static constexpr slot none = member_table::none;
-  static constexpr std::size_t relayed_probes_max = 1024;  // a further `ping_request` gets a `nack`
+  static constexpr std::size_t relayed_probes_max = 1024;  // beyond this, a `ping_request` gets a `nack`
 
   /// Tests the direct link to a member that has answered a probe only through a relay. The member gets direct pings
   /// until it answers one.

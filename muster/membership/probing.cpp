@@ -61,7 +61,7 @@ void participant::protocol::send_probe(std::uint64_t sequence) {
 }
 
 void participant::protocol::repeat_probe(std::uint64_t sequence) {
-  constexpr std::uint8_t resends_max = 3;  // the connection may break on every attempt
+  constexpr std::uint8_t resends_max = 3;  // limited, because the connection may break on every attempt
   if (probe& probe = probes_.at(sequence); probe.resend_count < resends_max) {
     ++probe.resend_count;
     send_probe(sequence);
@@ -92,7 +92,8 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   };
   std::optional<claim> accusation = is_unreachable ? std::nullopt : accusation_of(target_index);
   if (accusation) {
-    accusation->accuser = {};  // so that the relay does not count this claim as a confirmation of the suspicion
+    // Clear the accuser, so that the relay does not count this claim as a confirmation of the suspicion.
+    accusation->accuser = {};
   }
   const std::size_t relays_before = probe.relays.size();
   while (probe.relays.size() < relays_before + options_.indirect_probes) {
@@ -149,7 +150,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   probe* const found = probes_.find(sequence);
   if (found == nullptr || !found->refused || !found->asked_relays) return;
   probe& pending = *found;
-  constexpr std::size_t relays_max = 16;  // in total, including replacements for dead relays
+  constexpr std::size_t relays_max = 16;  // the limit per probe, including replacements for dead relays
   const bool all_relays_down =
       !pending.relays.empty() && pending.count(relay::answer::relay_down) == pending.relays.size();
   if (all_relays_down && pending.relays.size() < relays_max) {
@@ -189,7 +190,7 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
   if (phase_ != phase::ended) {
     const slot index = table_.find_address(address);
     if (index != none && index != member_table::self && table_.at(index).state != claim_state::unreachable) {
-      // A dying process may accept the connection of a probe and then break it.
+      // Resend a pending probe, because an exiting process may have accepted the probe's connection and then broken it.
       if (const probe* pending = probes_.find(table_.at(index).member)) repeat_probe(pending->sequence);
       start_probe(index, /*is_urgent=*/true);
     }

@@ -104,7 +104,7 @@ void participant::protocol::run_timers() {
     if (next_sync_ <= now_) compare_tables();
     if (seeds_.is_heal_due(now_)) try_to_heal();
     for (const auto& address : seeds_.take_due_lost_seeds(now_)) {
-      seeds_.expire_calls_to(address, now_);
+      seeds_.expire_hellos_to(address, now_);
       if (phase_ == phase::joined) send_hello(nullptr, address, hello_purpose::compare);
     }
     // Gossip comes last, so that it includes the news from the steps above.
@@ -209,7 +209,9 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   };
   append(first_claim);
   if (const slot index = table_.find(*to); index != none) {
-    append(accusation_of(index));  // for the receiver to refute (Lifeguard, section IV-C: the buddy system)
+    // If we suspect the receiver or consider it unreachable, include that claim, so that the receiver can refute it
+    // (Lifeguard, section IV-C: the buddy system).
+    append(accusation_of(index));
     if (majority_lease_) majority_lease_->votes().record_sent(*to, now_with_pauses_);
   }
   const bool is_vote = majority_lease_ && std::holds_alternative<ack>(out.body);
@@ -223,7 +225,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   if (is_vote && majority_lease_->is_self_established()) append(established_mark);
   news_.take(out.news, bytes_left);
   bytes content = encode(out);
-  // The argument says how many times a claim is sent before it leaves the queue.
+  // Count this transmission. A claim leaves the queue after `retransmit_factor` * log10(members + 1) transmissions.
   news_.mark_sent(options_.retransmit_factor *
                   static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
   post(to, /*address=*/{}, kind, std::move(content));
@@ -248,7 +250,7 @@ bytes participant::protocol::introduction_to(const member& target) {
 
 void participant::protocol::queue_news(news_queue::item news) {
   if (table_.size() <= 1) {
-    return;  // no peers yet; a new peer gets the whole table
+    return;  // Without peers there is nothing to gossip to. A new peer gets the whole table anyway.
   }
   news_.put(std::move(news));
   if (next_gossip_ == instant_never) {

@@ -179,17 +179,20 @@ class participant::protocol {
 
   // --- probing.cpp ---
   void probe_next();
-  /// An urgent probe starts the indirect probes at once, without waiting for the direct one to time out.
+  /// Starts to probe a member. An urgent probe starts the indirect probes at once, without waiting for the direct one
+  /// to time out.
   void start_probe(slot index, bool is_urgent, bool is_challenge = false);
   void send_probe(std::uint64_t sequence);
   /// Resends a probe after its connection broke.
   void repeat_probe(std::uint64_t sequence);
   void probe_indirectly(std::uint64_t sequence);
   void probe_failed(std::uint64_t sequence);
-  /// See `majority_lease::trusts_refusal`. Without keep_majority every refusal counts, because it only makes the member
-  /// unreachable, which the member can refute.
+  /// Whether a refused connection counts as proof that the target has exited; see `majority_lease::trusts_refusal`.
+  /// Without keep_majority every refusal counts, because it only makes the member unreachable, which the member can
+  /// refute.
   [[nodiscard]] bool trusts_refusal(const member& target) const;
-  /// Whether the answers to a probe that was refused show that no process listens at the target's address.
+  /// For a probe whose connection was refused: whether the relays' answers confirm that no process listens at the
+  /// target's address.
   [[nodiscard]] bool is_refusal_confirmed(const probe& pending) const;
   /// Makes the probe's target unreachable if its host has refused our connection, and the relays confirm that.
   void conclude_if_refused(std::uint64_t sequence);
@@ -207,7 +210,8 @@ class participant::protocol {
   merge_result handle_records(const message& message, const records& part);
   /// Adds the sender as a member if allowed. Returns its slot, or `none`.
   [[nodiscard]] slot admit(const header& from, const introduction& introduction);
-  /// `low` and `high` are a bit mask of the buckets to send, as in `records::wanted_low` and `wanted_high`.
+  /// Sends the member table, or some of its buckets. `low` and `high` are a bit mask of the buckets to send, as in
+  /// `records::wanted_low` and `wanted_high`.
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
                   std::uint64_t high, bool wants_reply);
   [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return seeds_.find_hello(sequence) != nullptr; }
@@ -215,7 +219,8 @@ class participant::protocol {
                   std::optional<search> sought = {});
   void join_seeds();
   void compare_tables();
-  /// Replaces `options::sync_interval` as the wait for the next `compare_tables`, after a join or if tables differed.
+  /// The shorter delay before the next `compare_tables`. It is used instead of `options::sync_interval` after a join,
+  /// and after a comparison has found differences.
   [[nodiscard]] duration short_sync_interval() const;
   void try_to_heal();
   void mark_joined();
@@ -243,9 +248,11 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// If a ping from A mentions member B, then A has B in its table. Records this in the `vote_ledger`, which counts B's
-  /// vote for us and against A only if A knows B. Returns corrections of the ping's outdated claims, to be sent in the
-  /// `ack`. The `ack` implicitly confirms all claims that it does not correct.
+  /// Records in the `vote_ledger` that the ping's sender knows each member that the ping mentions. The ledger counts a
+  /// member's vote for us and against the sender only if the sender knows that member.
+  ///
+  /// Returns corrections of the ping's outdated claims, to be sent in the `ack`. The `ack` implicitly confirms all
+  /// claims that it does not correct.
   [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep doing its work. Returns the
   /// claim that the answer must carry to deny this vote, or nothing if this participant may give the vote.
@@ -279,7 +286,7 @@ class participant::protocol {
   std::unordered_map<slot, suspicion> suspicions_;
   std::unordered_map<slot, instant> removal_deadlines_;
 
-  std::optional<leave_state> leave_;   // set from `handle_leave` on
+  std::optional<leave_state> leave_;   // set once `handle_leave` has been called
   bool was_treated_as_member_{false};  // another member has treated this incarnation as a member
 
   std::optional<majority_lease> majority_lease_;  // set only with keep_majority

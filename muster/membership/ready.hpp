@@ -41,7 +41,8 @@ struct event {
 };
 
 /// Reports that the direct link to a member has broken or recovered. A link is *broken* if the member has answered only
-/// through relays for `options::suspicion_time`. That ends when the member answers directly, or is removed.
+/// through relays for `options::suspicion_time`. It stops counting as broken when the member answers directly, or is
+/// removed.
 struct link_change {
   member_ptr member;
   bool is_broken{false};
@@ -53,7 +54,7 @@ struct rejoin {
   incarnation above;
   std::string invited_by;          ///< the address of the member that told us to rejoin; may be empty
   std::vector<std::string> seeds;  ///< the configured seeds, plus live members if `invited_by` is empty
-  std::string reason;              ///< for the log
+  std::string reason;              ///< why this process must rejoin, as a text for the log
 };
 
 /// A process has refused our join request. The participant keeps trying that process and the other seeds.
@@ -66,7 +67,8 @@ struct join_refusal {
 /// A member has answered our join request with its whole table.
 struct join_answer {
   member_ptr member;
-  instant seed_wait_end;  ///< the end of this process's `seed_wait` after that answer
+  /// Until when this process must still wait for a running cluster to contact it; see `seed_wait`.
+  instant seed_wait_end;
 };
 
 /// The effects for the driver to carry out, in any order. If `ended()` is true, no more effects follow.
@@ -90,7 +92,7 @@ struct ready {
   std::vector<member_ptr> silenced;
   /// This process has left the cluster gracefully.
   bool left{false};
-  /// The driver must replace this participant.
+  /// Set if this process must rejoin. The driver then replaces this participant with a new incarnation.
   std::optional<membership::rejoin> rejoin;
   /// With keep_majority: this process is on the losing side of a split and must leave the cluster. The string gives the
   /// reason. The driver may make a new participant, as after `rejoin`.

@@ -31,8 +31,8 @@ void participant::protocol::receive(const message& message) {
     ++counters_.misdirected;
     return;
   }
-  // Accept a farewell even from a non-member. A process that leaves during its join may not know our incarnation, and
-  // its farewell may arrive before the gossip about its join.
+  // Accept a farewell (the sender's notice that it has left) even from a non-member. A process that leaves during its
+  // join may not know our incarnation, and its farewell may arrive before the gossip about its join.
   if (const claim* const farewell = farewell_in(message);
       farewell != nullptr && (addressee.value() == 0 || table_.find(from.name, from.incarnation) == none)) {
     const bool is_news = departed_.find(from.name, from.incarnation) == nullptr;
@@ -101,9 +101,9 @@ void participant::protocol::receive_from_non_member(const message& message) {
 }
 
 void participant::protocol::receive_from_member(slot from, const message& message) {
-  // A copy, because the news may remove the sender from the table.
+  // Copy the pointer, because merging the message's claims may remove the sender from the table.
   const member_ptr sender = table_.at(from).member;
-  if (message.from.to.value() != 0) {  // addressed to our incarnation
+  if (message.from.to.value() != 0) {  // the message names our incarnation, so the sender knows us
     table_.set_knows_us(from, true);
     was_treated_as_member_ = was_treated_as_member_ || !is_allowed_from_non_member(message.body);
   }

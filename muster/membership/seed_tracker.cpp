@@ -100,11 +100,11 @@ void seed_tracker::handle_own_hello(std::uint64_t sequence) {
   const pending_hello* const pending = find_hello(sequence);
   if (pending == nullptr) return;
   silent_seeds_.addresses.erase(pending->address);
-  lost_seeds_.handle_own_call(pending->address);
+  lost_seeds_.handle_own_hello(pending->address);
   for (seed& seed : seeds_) seed.leads_to_self = seed.leads_to_self || seed.address == pending->address;
 }
 
-std::set<std::string> seed_tracker::called_non_members() const {
+std::set<std::string> seed_tracker::contacted_non_members() const {
   std::set<std::string> called;
   for (const auto& [sequence, pending] : pending_hellos_) {
     if (table_.find_address(pending.address) == member_table::none) called.insert(pending.address);
@@ -112,7 +112,7 @@ std::set<std::string> seed_tracker::called_non_members() const {
   return called;
 }
 
-void seed_tracker::expire_calls_to(std::string_view address, instant now) {
+void seed_tracker::expire_hellos_to(std::string_view address, instant now) {
   std::erase_if(pending_hellos_, [&](const auto& entry) {
     return entry.second.address == address && entry.second.asked_at + lost_seeds::call_lifetime <= now;
   });
@@ -128,23 +128,23 @@ void seed_tracker::add_former_member(const member_ptr& member) {
   }
 }
 
-std::optional<seed_tracker::heal_call> seed_tracker::pick_former_member() {
+std::optional<seed_tracker::heal_target> seed_tracker::pick_former_member() {
   while (!former_members_.empty()) {
     std::swap(former_members_[random_.below(former_members_.size())], former_members_.back());
     const member& former = *former_members_.back();
     if (!former.address.empty() && table_.find_address(former.address) == member_table::none) {
-      return heal_call{former.address, search_for(&former)};
+      return heal_target{former.address, search_for(&former)};
     }
-    former_members_.pop_back();  // it has no address, or a current member has taken the address
+    former_members_.pop_back();  // the former member has no address, or a current member has taken it
   }
   return std::nullopt;
 }
 
-std::optional<seed_tracker::heal_call> seed_tracker::pick_seed() {
+std::optional<seed_tracker::heal_target> seed_tracker::pick_seed() {
   if (seeds_.empty()) return std::nullopt;
   const seed& seed = seeds_[random_.below(seeds_.size())];
   if (seed.is_self || table_.find_address(seed.address) != member_table::none) return std::nullopt;
-  return heal_call{seed.address, seed.is_configured ? std::nullopt : std::optional{search_for(/*lost=*/nullptr)}};
+  return heal_target{seed.address, seed.is_configured ? std::nullopt : std::optional{search_for(/*lost=*/nullptr)}};
 }
 
 search seed_tracker::search_for(const member* lost) const {
@@ -158,8 +158,8 @@ search seed_tracker::search_for(const member* lost) const {
 
 bool seed_tracker::is_related(const header& from, const search& sought, const departed& departed_members) const {
   const member& self = *table_.at(member_table::self).member;
-  // A rejoin changes the incarnation, so also compare the name. But not if this process has just started: it may then
-  // have the lost member's name by coincidence.
+  // Check whether this process is the lost member. Compare the name too, because a rejoin changes the incarnation. But
+  // ignore the name if this process has just started, because it may then have the same name by coincidence.
   bool shares_past =
       sought.lost_key == self.key || (!options_.has_just_started && sought.lost_name == key_of_text(self.name));
   const std::uint64_t caller_key = identity_key(from.name, from.incarnation);

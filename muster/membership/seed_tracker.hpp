@@ -24,7 +24,8 @@
 namespace muster::membership {
 
 /// Decides to which addresses a participant sends a `hello`, and when, to join a cluster or to heal a partition. It
-/// owns the seeds, the former members and the pending hellos. The caller sends the messages. Internal to this folder.
+/// owns the seeds, the former members and the pending hellos. The caller sends the messages. Internal to this
+/// directory.
 class seed_tracker {
  public:
   /// A `hello` with the purpose `join` or `compare` that we have sent and that may still be answered.
@@ -40,7 +41,7 @@ class seed_tracker {
     bool starts_cluster{false};  ///< the participant counts as joined once it has sent these hellos
   };
 
-  struct heal_call {
+  struct heal_target {
     std::string address;
     std::optional<search> sought;
   };
@@ -61,7 +62,8 @@ class seed_tracker {
   void stop_joining() noexcept { next_join_ = instant_never; }
   void handle_connection_accepted(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address) { silent_seeds_.addresses.erase(std::string{address}); }
-  /// See `seed_wait::handle_answer`. Unlike the other times in this class, `now` includes pauses of the process.
+  /// Passes the member table that answers our join request to `seed_wait::handle_answer`. Unlike the other times in
+  /// this class, `now` includes pauses of the process.
   void handle_join_table(std::span<const claim> table, instant now) { seed_wait_.handle_answer(table, now); }
   [[nodiscard]] const seed_wait& wait() const noexcept { return seed_wait_; }
 
@@ -71,11 +73,11 @@ class seed_tracker {
   [[nodiscard]] const pending_hello* find_hello(std::uint64_t sequence) const;
   /// Records which member has answered. The hello stays pending, because an answer may have several parts.
   void handle_answer(const pending_hello& pending, std::string_view member_address);
-  /// Removes the pending hello.
+  /// Records that a hello was rejected, and removes it from the pending hellos.
   void handle_refused(const refused& answer);
-  /// Our hello has reached this process itself.
+  /// Records that one of our hellos has arrived at this process, which means that its address leads back to us.
   void handle_own_hello(std::uint64_t sequence);
-  [[nodiscard]] std::set<std::string> called_non_members() const;
+  [[nodiscard]] std::set<std::string> contacted_non_members() const;
   void clear_hellos() noexcept { pending_hellos_.clear(); }
 
   // --- lost seeds; see `lost_seeds` ---
@@ -84,17 +86,18 @@ class seed_tracker {
   }
   void review_lost_seeds(instant now) { lost_seeds_.review(now); }
   [[nodiscard]] std::vector<std::string> take_due_lost_seeds(instant now) { return lost_seeds_.take_due(random_, now); }
-  /// A lost seed is called often, so its hellos expire early, after `lost_seeds::call_lifetime`.
-  void expire_calls_to(std::string_view address, instant now);
+  /// Drops the pending hellos to a lost seed that are older than `lost_seeds::call_lifetime`. They expire earlier than
+  /// other hellos, because a lost seed is contacted often.
+  void expire_hellos_to(std::string_view address, instant now);
 
   // --- healing ---
   void schedule_heal(instant now);
   [[nodiscard]] bool is_heal_due(instant now) const noexcept { return next_heal_ <= now; }
   /// Remembers a removed member, which may still be alive behind a partition.
   void add_former_member(const member_ptr& member);
-  [[nodiscard]] std::optional<heal_call> pick_former_member();
+  [[nodiscard]] std::optional<heal_target> pick_former_member();
   /// Picks a random seed. Returns nothing if that seed is a member.
-  [[nodiscard]] std::optional<heal_call> pick_seed();
+  [[nodiscard]] std::optional<heal_target> pick_seed();
   /// Makes the `search` for a hello to the last known address of `lost`, which may be null.
   [[nodiscard]] search search_for(const member* lost) const;
   /// Whether the sender of a `search` belongs to this cluster. It does if this process knows or knew the sender or the
@@ -105,8 +108,9 @@ class seed_tracker {
   struct seed {
     std::string address;
     bool is_self{false};
-    bool leads_to_self{false};  ///< a hello to it has reached this process; it may also lead to others
-    bool is_configured{true};   ///< see `options::configured_seeds`
+    /// A hello to this address has reached this process itself. The address may also lead to other processes.
+    bool leads_to_self{false};
+    bool is_configured{true};  ///< see `options::configured_seeds`
   };
 
   struct join_retry {

@@ -5,8 +5,9 @@
 namespace muster::membership {
 namespace {
 
-/// A pseudo-claim that says that its sender is waiting. Its counter holds the remaining milliseconds. No member has
-/// this incarnation, and every release ignores a claim about an unknown member without an address.
+/// A pseudo-claim that says that its sender is still waiting to learn whether a cluster is running. Its counter holds
+/// the remaining milliseconds. No member has this incarnation, and every release ignores a claim about an unknown
+/// member without an address.
 constexpr claim waiting_mark{.state = claim_state::alive, .name = "waiting", .incarnation = incarnation{1}};
 
 bool is_waiting_mark(const claim& candidate) {

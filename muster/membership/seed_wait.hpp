@@ -19,8 +19,8 @@ class seed_wait {
 
   seed_wait(bool may_be_seed, instant now) noexcept : end_{may_be_seed ? now + length : now} {}
 
-  /// `table` is the last part of a member's answer to our join request. If that member is waiting too, this process
-  /// waits at least as long. Otherwise the wait ends permanently.
+  /// Extends or ends the wait. `table` is the last part of a member's answer to our join request. If that member is
+  /// waiting too, this process waits at least as long. Otherwise the wait ends permanently.
   void handle_answer(std::span<const claim> table, instant now);
 
   [[nodiscard]] instant end() const noexcept { return end_.value_or(instant::min()); }

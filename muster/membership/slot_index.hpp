@@ -47,7 +47,7 @@ class slot_index {
     return find(key, [](slot) { return true; });
   }
 
-  /// `key_of(slot)` returns the key of any indexed slot.
+  /// Adds a slot to the index. `key_of(slot)` must return the key of that slot and of every indexed slot.
   template <typename KeyOf>
   void insert(slot index, const KeyOf& key_of) {
     MUSTER_INVARIANT(index < slots_max, "a cell has 24 bits for the slot");
@@ -84,7 +84,8 @@ class slot_index {
   using cell = std::uint32_t;
   static constexpr cell tag_mask = 0xff000000U;
 
-  /// Uses the key's upper bits, because the lower ones select the first probe position (`home`).
+  /// Returns the eight bits of the key that a cell stores. They are the key's top bits, because the low bits already
+  /// select the first probe position (`home`).
   [[nodiscard]] static cell tag_of(std::uint64_t key) noexcept { return static_cast<cell>(key >> 32U) & tag_mask; }
   [[nodiscard]] static slot slot_of(cell value) noexcept { return value & ~tag_mask; }
   [[nodiscard]] std::size_t mask() const noexcept { return cells_.size() - 1; }

@@ -32,10 +32,10 @@ struct counters {
   std::uint64_t messages_sent{0};
   std::uint64_t bytes_sent{0};
   std::uint64_t malformed{0};       ///< received messages that were undecodable or invalid
-  std::uint64_t from_strangers{0};  ///< sent by a non-member, but of a kind that only members may send
-  std::uint64_t from_removed{0};    ///< sent by a process that has been removed from the cluster
-  std::uint64_t misdirected{0};     ///< meant for another incarnation (run of a process) at this address
-  std::uint64_t impersonated{0};    ///< the sender's name differs from the name in its certificate
+  std::uint64_t from_strangers{0};  ///< messages from non-members, of a kind that only members may send
+  std::uint64_t from_removed{0};    ///< messages from processes that were removed from the cluster
+  std::uint64_t misdirected{0};     ///< messages for another incarnation (run of a process) at this address
+  std::uint64_t impersonated{0};    ///< messages whose sender's name differs from that in its certificate
   std::uint64_t other_cluster{0};
   std::uint64_t over_bound{0};  ///< members that were not added because of members_max
   std::uint64_t probes{0};
@@ -46,10 +46,10 @@ struct counters {
   std::uint64_t pauses{0};       ///< how often a timer was so late that this process must have been suspended
 };
 
-/// A copy of the participant's figures, cheap enough to make for every request for metrics.
+/// A snapshot of the participant's state and counters. It is cheap enough to make for every request for metrics.
 struct status {
   membership::phase phase{phase::joining};
-  std::size_t up{0};  ///< includes this member and the suspected members
+  std::size_t up{0};  ///< reachable members, including this one and the suspected ones
   std::size_t suspected{0};
   std::size_t unreachable{0};
   std::size_t remembered{0};        ///< removed incarnations that this participant still remembers

@@ -15,7 +15,7 @@ suspicion::suspicion(const options& options, std::size_t member_count, incarnati
                                               cluster_scale(member_count))},
       timeout_max_{
           static_cast<duration::rep>(static_cast<double>(timeout_min_.count()) * options.suspicion_max_factor)},
-      // Neither the suspected member nor the first accuser can confirm.
+      // At most `member_count` - 2 members can confirm: all except the suspect and the first accuser.
       confirmations_needed_{std::min(options.suspicion_confirmations, member_count > 2 ? member_count - 2 : 0)},
       accusers_{first_accuser} {}
 

@@ -9,12 +9,12 @@
 
 namespace muster::membership {
 
-/// A member that is suspected of having failed gets a limited time to show that it is alive. This time shrinks with
-/// each further member that confirms the suspicion (the Lifeguard paper, section IV-B). Internal to this folder.
+/// Tracks the time that a suspected member has left to show that it is alive. This time shrinks with each further
+/// member that confirms the suspicion (the Lifeguard paper, section IV-B). Internal to this directory.
 class suspicion {
  public:
-  /// `member_count` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
-  /// An accuser is identified by its `incarnation`, the id of one run of a process.
+  /// Starts a suspicion. `member_count` is the size of the cluster. If no other member could confirm, the minimum
+  /// timeout applies. An accuser is identified by its `incarnation`, the id of one run of a process.
   suspicion(const options& options, std::size_t member_count, incarnation first_accuser, instant now);
 
   /// Records that the member `accuser` shares the suspicion. Returns true if this shortens the timeout; the

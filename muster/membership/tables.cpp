@@ -120,7 +120,7 @@ void participant::protocol::handle_hello(const message& message, const hello& he
   }
   const bool would_form_cluster = phase_ == phase::joining && hello.purpose == hello_purpose::join;
   if (phase_ == phase::leaving || (would_form_cluster && !seeds_.may_form_cluster())) {
-    return;  // the newcomer retries and reaches another member
+    return;  // send no answer; the joining process retries and reaches another member
   }
   const slot index = admit(message.from, hello.sender);
   if (index == none) {

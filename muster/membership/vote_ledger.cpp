@@ -146,7 +146,8 @@ bool vote_ledger::must_withhold_support(const member& from, instant now) const {
 
 template <typename Agrees>
 bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees) const {
-  int lead = 0;  // our vote and the rival's cancel out: each votes for itself
+  // Votes for us minus votes against us. It starts at 0, because we and the rival each vote for ourselves.
+  int lead = 0;
   std::string_view lowest_address = std::min(own_address_, rival.member->address);
   bool lowest_is_in_favour = lowest_address == own_address_;
   for (const auto& [key, voter] : members_) {
@@ -170,8 +171,8 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
 }
 
 bool vote_ledger::is_supported_against(const entry& rival, instant now) const {
-  // No count is needed if the rival cannot have silenced us: it has never pinged us, or we added it within the last
-  // lease, or it still supports us.
+  // Skip counting the votes if the rival cannot have concluded that we have stopped serving: it has never pinged us, or
+  // we added it within the last lease, or it still supports us.
   if (!rival.has_pinged_us || now <= rival.added_at + lease_ || now <= rival.supports_until) return true;
   return outvotes(rival, now, [](const entry& voter, instant time) { return time <= voter.supports_until; });
 }

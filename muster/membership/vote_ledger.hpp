@@ -17,16 +17,16 @@ namespace muster::membership {
 /// may do. Members vote in their answers to pings, and a vote is valid for a time span called a *lease*. A voter
 /// *supports* a member that it considers reachable, and *excludes* one that it has confirmed as unreachable or removed.
 ///
-/// Every other member is a *rival* of this participant (the local member), and we keep one count of votes per
-/// rival. To *silence* a rival is to conclude that the rival has stopped serving. We may do so only while the voters
-/// that exclude the rival win our count. The rival may serve only while the voters that support it win its own count.
-/// We and the rival cannot both win, even if our member tables differ; docs/internals/protocols/membership.md has the
-/// proof.
+/// Every other member is a *rival* of this participant (the local member), and we keep one count of votes per rival. To
+/// *silence* a rival is to conclude that the rival has stopped serving. We may do so only while the voters that exclude
+/// the rival win our count. The rival may serve only while the voters that support it win its own count. We and the
+/// rival cannot both win, even if our member tables differ; docs/internals/protocols/membership.md has the proof.
 ///
 /// The side with more votes wins a count; `outvotes` decides whose votes count. In a tie, the voter with the lowest
 /// address decides.
 ///
-/// Internal to this folder. The clock behind `now` must keep running while the process is paused, so that votes expire.
+/// Internal to this directory. The clock behind `now` must keep running while the process is paused, so that votes
+/// expire.
 class vote_ledger {
  public:
   /// A fact that our ping tells a voter about a third member, the subject. The voter confirms it by answering.
@@ -46,9 +46,10 @@ class vote_ledger {
   void add(const member_ptr& member, instant now);
   void set_unreachable(const member& member, instant now);
   void set_reachable(const member& member, instant now);
-  /// The member's process has certainly ended, or the member has left.
+  /// Records that the member's process has certainly exited, or that the member has left.
   void set_stopped(const member& member, instant now);
-  /// A removed member may still run, so it stays a rival until the others have confirmed the removal.
+  /// Records that the member was removed from the cluster. It may still be running, so we keep counting votes against
+  /// it until the other members have confirmed the removal.
   void set_removed(const member& member, instant now);
 
   // --- messages ---
@@ -58,25 +59,32 @@ class vote_ledger {
   /// Call this for each message that can carry gossip. From then on, `to` may know any member that is now in our table.
   /// In our count against `to`, we ignore a vote against us if we added the voter after the last such message.
   void record_sent(const member& to, instant now);
-  /// `mentioned` holds the keys of the current members that the ping names.
+  /// Records that `from` has pinged us, and that it knows the members that its ping names. `mentioned` holds their
+  /// keys.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
-  /// `from` has answered a ping with these statements. The caller must first apply the answer's news to the table.
+  /// Records that `from` has confirmed these statements by answering the ping that carried them. The caller must first
+  /// apply the answer's news to the table.
   void handle_confirmation(const member& from, std::span<const statement> statements, instant sent_at, instant now);
   void handle_support(const member& from, instant sent_at);
-  /// True while our earlier vote to exclude `from` might still be valid in a third member's count.
+  /// Whether we must not vote for `from` yet, because a third member may still count our earlier vote to exclude
+  /// `from`.
   [[nodiscard]] bool must_withhold_support(const member& from, instant now) const;
 
   // --- decisions ---
 
   [[nodiscard]] bool has_silenced(const member& member) const { return members_.at(member.key).is_silenced; }
-  /// Silences an unreachable member if the votes allow it. It stays silenced until it is reachable again.
+  /// Marks an unreachable member as silenced (certain to have stopped serving) if the votes prove that. Returns whether
+  /// the member is silenced. It stays silenced until it is reachable again.
   [[nodiscard]] bool try_silence(const member& member, instant now);
-  /// True if no rival can have silenced this participant, and no member that this participant has silenced can serve.
+  /// Whether the votes allow this participant to serve. That requires two things:
+  /// - no other member can have concluded that this participant has stopped serving;
+  /// - no member that this participant has silenced is able to serve.
   [[nodiscard]] bool allows_serving(instant now) const;
-  /// Forgets removed members that can no longer affect a count. Returns false if there is a removed rival against which
-  /// this participant can never win its count.
+  /// Forgets the removed members that can no longer affect a vote. Returns false if this participant can never outvote
+  /// one of the removed members, which may then still be serving.
   [[nodiscard]] bool settle_removals(instant now);
-  /// Returns the removed rivals that `settle_removals` has found to be outvoted. They cannot win their own counts.
+  /// Returns, and clears, the removed members that `settle_removals` has found to be outvoted. These members can no
+  /// longer get enough votes to serve.
   [[nodiscard]] std::vector<member_ptr> take_outvoted() { return std::exchange(outvoted_, {}); }
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;
@@ -101,7 +109,7 @@ class vote_ledger {
     std::optional<instant> stopped_at;
     std::optional<instant> removed_at;
     std::optional<instant> met_at;  ///< when this member first answered our ping; since then it treats us as a rival
-    bool has_pinged_us{false};      ///< a member that has never pinged us cannot silence us
+    bool has_pinged_us{false};      ///< A member that has never pinged us cannot conclude that we have stopped serving.
     bool is_silenced{false};
     instant last_sent_at{instant::min()};
     instant supports_until{instant::min()};  ///< when this member's support for us expires
@@ -114,7 +122,8 @@ class vote_ledger {
   /// One lease plus a margin for clock drift between members.
   [[nodiscard]] duration long_lease() const noexcept { return lease_ * 21 / 20; }
   void end_unreachable_period(entry& entry, instant now) const;
-  /// Whether we win our count against the rival. `agrees(voter, time)` says if the voter is on our side at `time`.
+  /// Whether the voters on our side outvote those on the side of the member `rival`. `agrees(voter, time)` says if the
+  /// voter is on our side at `time`.
   template <typename Agrees>
   [[nodiscard]] bool outvotes(const entry& rival, instant now, const Agrees& agrees) const;
   [[nodiscard]] bool is_supported_against(const entry& rival, instant now) const;

@@ -36,7 +36,7 @@ class any_listing {
   any_listing(const any_key& listed_key, receptionist::snapshot_ptr rows, bool is_whole = true)
       : key{listed_key}, rows_{std::move(rows)}, is_complete_{is_whole} {}
 
-  /// See `listing::is_complete`.
+  /// True if this node has received the key's registrations from all reachable members; see `listing::is_complete`.
   [[nodiscard]] bool is_complete() const noexcept { return is_complete_; }
   [[nodiscard]] bool empty() const noexcept { return rows_ == nullptr; }
   [[nodiscard]] std::size_t size() const noexcept { return rows_ ? rows_->size() : 0; }

@@ -30,7 +30,7 @@ class cluster_directory::listener final : public cluster::registration_observer 
 
   using callback = std::shared_ptr<const std::function<void(directory_update)>>;
 
-  /// A null callback stops the forwarding.
+  /// Sets the function that receives the updates. A null callback stops the forwarding.
   void set_callback(callback next) {
     callback_.with([&](callback& current) { current.swap(next); });
   }
@@ -123,7 +123,8 @@ void cluster_directory::attach(std::function<void(directory_update)> on_update) 
 
 void cluster_directory::detach() {
   listener_->set_callback(nullptr);
-  handle_complete_view();  // the node must not wait for a receptionist that has stopped
+  // The node is not ready until the listings are complete. End that wait, because this receptionist has stopped.
+  handle_complete_view();
   node_->post([observer = listener_](cluster::registrations& registrations) {
     registrations.stop_observing(*observer);
     registrations.withdraw_own();

@@ -21,7 +21,7 @@ class cluster_directory final : public directory {
   ~cluster_directory() override;
 
   [[nodiscard]] gossip::node_id self() const override { return self_; }
-  /// Other nodes see the registrations.
+  /// Always true, because a cluster shares its registrations with other nodes.
   [[nodiscard]] bool is_shared() const noexcept override { return true; }
   [[nodiscard]] bool is_same(const directory& other) const noexcept override;
 
@@ -36,7 +36,7 @@ class cluster_directory final : public directory {
     return registrar_.add(key, entry);
   }
   void remove(const gossip::shared_text& key, const gossip::entry& entry) override { registrar_.remove(key, entry); }
-  /// True if the directory accepts registrations: the node is not leaving and has not ended.
+  /// True if the directory accepts registrations: the node is not leaving and has not left its cluster.
   [[nodiscard]] bool is_open() const override;
   [[nodiscard]] bool is_guest() const override { return node_->is_guest(); }
   void follow(const gossip::shared_text& key) const override { node_->follow(key); }

@@ -32,7 +32,7 @@ class alignas(Item) counted_array {
   counted_array() noexcept = default;
   ~counted_array() = default;
 
-  /// A spare bit whose meaning `Self` defines.
+  /// Returns a one-bit flag that is stored with the item count. The derived class `Self` defines what the flag means.
   [[nodiscard]] bool is_marked() const noexcept { return marked_; }
 
   /// Creates an object and moves the items into it.

@@ -26,8 +26,8 @@ struct reachability {
     /// registrations.
     gone,
   };
-  /// Usually another node. With the option `keep_majority`, this node also reports itself: it is `unreachable` while it
-  /// has had no recent contact with a majority of the cluster.
+  /// The node whose reachability has changed, which is usually another node. With the option `keep_majority`, this node
+  /// also reports itself: it is `unreachable` while it has had no recent contact with a majority of the cluster.
   gossip::origin_id origin;
   state status{state::reachable};
 };
@@ -40,7 +40,7 @@ struct late_refusal {
 
 /// One batch of changes that a directory reports to the receptionist.
 struct directory_update {
-  static constexpr bool skips_dead_letter = true;  ///< makes no dead letter if the receptionist has stopped
+  static constexpr bool skips_dead_letter = true;  ///< is dropped silently if the receptionist has stopped
   static constexpr bool may_run_inline = true;     ///< the receptionist may handle it on the sender's thread
 
   std::vector<gossip::change> changes{};
@@ -85,8 +85,8 @@ class directory {
 
   /// How often nodes compare their registrations.
   [[nodiscard]] virtual duration gossip_interval() const { return std::chrono::seconds{1}; }
-  /// May be called only before `attach`. Fails with `invalid_argument` if the interval is out of bounds, or with
-  /// `conflict` if the node was configured with another interval.
+  /// Changes the gossip interval. Call it only before `attach`. Fails with `invalid_argument` if the interval is out of
+  /// bounds, or with `conflict` if the node was configured with another interval.
   [[nodiscard]] virtual result<void> set_gossip_interval(duration) { return {}; }
 
   /// Calls `on_update` with the current state, then with each batch of changes, in order. Calls come from any thread,
@@ -103,15 +103,15 @@ class directory {
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// True if the directory accepts registrations now. It can become true before `directory_update::reopened` arrives.
   [[nodiscard]] virtual bool is_open() const { return true; }
-  /// A guest cannot register actors, and learns a key's registrations only after a call of `follow`. Any thread may
-  /// call these two functions.
+  /// `is_guest` is true if this node uses a cluster without being a member. A guest cannot register actors, and learns
+  /// a key's registrations only after a call of `follow`. Any thread may call these two functions.
   [[nodiscard]] virtual bool is_guest() const { return false; }
   virtual void follow(const gossip::shared_text& /*key*/) const {}
   /// Returns the listings' initial state, which holds until an update changes it. It is called once, before `attach`.
   [[nodiscard]] virtual cluster::view_state begin_view() { return cluster::view_state::complete; }
   /// Called when the receptionist has published complete listings.
   virtual void handle_complete_view() {}
-  /// Why the listings are not complete, as a phrase. Any thread may call it.
+  /// Explains why the listings are not complete, as a phrase for an error message. Any thread may call it.
   [[nodiscard]] virtual std::string why_incomplete() const { return {}; }
   /// Forgets the local registrations, so that the receptionist can add them again (see `directory_update::reopened`).
   virtual void forget_own() {}

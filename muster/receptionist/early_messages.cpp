@@ -17,13 +17,13 @@ class early_messages::queue {
  public:
   struct message {
     task send_to_one{};
-    copy_sender send_copy{};  ///< set instead of `send_to_one`
+    copy_sender send_copy{};  ///< set instead of `send_to_one` if the message goes to all receivers
     if_none rule{};
     bool has_receiver{false};
     actor_kernel::trace_ptr trace{actor_kernel::trace_here()};
   };
 
-  /// Returns false if another message has opened the queue already.
+  /// Binds the queue to its owner and target. Returns false if the queue was already opened.
   bool open(early_messages& owner, std::shared_ptr<const target> to) {
     if (std::exchange(owner_, &owner) != nullptr) return false;
     target_ = std::move(to);
@@ -32,7 +32,8 @@ class early_messages::queue {
   [[nodiscard]] bool is_closed() const noexcept { return owner_ != nullptr && target_ == nullptr; }
 
   void add(message kept) {
-    // A timer that keeps sending to an absent service must not keep delaying the shutdown.
+    // A shutdown waits for buffered messages. So during a shutdown, do not start a new wait for a missing service: a
+    // timer that keeps sending to that service would delay the shutdown again and again.
     const bool is_too_late = messages_.empty() && owner_->kernel_->is_settling() && kept.rule == if_none::waits;
     if (is_too_late) kept.rule = if_none::gives_up;
     if (!owner_->has_room()) return target_->publish_unrouted();
@@ -48,8 +49,8 @@ class early_messages::queue {
            (awaits_receiver_ && !target_->receivers().empty());
   }
 
-  /// Sends the messages that now have a receiver. Returns the current receivers; no buffered copy is still owed to any
-  /// of them.
+  /// Sends the messages that now have a receiver. Returns the current receivers, none of which is still waiting for a
+  /// buffered broadcast.
   std::vector<any_ref> advance(bool is_last_chance) {
     if (target_ == nullptr) return {};
     round now{.is_gathering = target_->is_gathering(), .is_last = is_last_chance};
@@ -102,7 +103,8 @@ class early_messages::queue {
       if (may_wait) return false;
       if (!now.is_gathering && (kept.has_receiver || target_->may_drop())) return true;
     } catch (...) {
-      // The message's codec has thrown. The sender's call has already returned, so it cannot get the exception.
+      // Encoding the message threw an exception. The sender's call has already returned and cannot catch it, so the
+      // message becomes a dead letter below.
     }
     target_->publish_unrouted();
     return true;
@@ -144,7 +146,8 @@ class early_messages::waiter final : public routed_ask {
 
 void early_messages::with_queue(std::unique_ptr<const target> to, const std::function<void(queue&)>& change) {
   const std::shared_ptr<const target> shared_target = std::move(to);
-  std::exception_ptr thrown;  // a codec's exception is rethrown only after a new queue has got its waiter
+  // `change` may throw while it encodes a message. Rethrow only after starting the `waiter` that flushes a new queue.
+  std::exception_ptr thrown;
   for (bool is_done = false; !is_done;) {
     const auto kept = queues_.with([&](queue_map& queues) {
       auto& found = queues[{shared_target->key, &shared_target->type}];

@@ -44,7 +44,7 @@ class early_messages : public std::enable_shared_from_this<early_messages> {
     const actor_kernel::message_type& type;
   };
 
-  /// Whether a message keeps waiting if the listing is complete but empty.
+  /// What a buffered message does if the listing is complete but has no receiver: give up, or keep waiting.
   enum class if_none : std::uint8_t { gives_up, waits };
   /// Sends a copy of a message to `receiver`. Returns true if the copy counts towards the result of `send_to_all`.
   using copy_sender = std::function<bool(const any_ref& receiver)>;

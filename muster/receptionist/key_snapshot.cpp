@@ -80,7 +80,8 @@ class hidden_rows {
   [[nodiscard]] bool contains(const row& value) const noexcept {
     return !origins_.empty() && std::ranges::find(origins_, value.origin) != origins_.end();
   }
-  /// The rows of one origin are adjacent, so a binary search finds them.
+  /// True if any of `rows` belongs to a removed origin. The rows of one origin are adjacent, so a binary search finds
+  /// them.
   [[nodiscard]] bool any_in(std::span<const row> rows) const noexcept {
     return std::ranges::any_of(origins_, [&](const origin_ptr& removed) {
       const auto found = std::ranges::lower_bound(rows, row{removed, {}, 0, {}});

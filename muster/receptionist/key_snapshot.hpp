@@ -37,8 +37,8 @@ using origin_ptr = boost::intrusive_ptr<const origin_record>;
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
-  std::uint64_t incarnation{0};  ///< of the actor
-  gossip::shared_text type;      ///< the name of its message type; may be empty
+  std::uint64_t incarnation{0};  ///< the actor's incarnation
+  gossip::shared_text type;      ///< the name of the actor's message type; may be empty
 
   friend bool operator==(const row& a, const row& b) noexcept { return (a <=> b) == std::strong_ordering::equal; }
   friend std::strong_ordering operator<=>(const row& a, const row& b) noexcept;
@@ -50,7 +50,7 @@ struct edit {
   bool is_removal{false};
 };
 
-/// The origins that cannot be reached now. A null pointer stands for the empty set.
+/// The origins (node incarnations) that cannot be reached now. A null pointer stands for the empty set.
 struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   std::vector<origin_ptr> origins;  ///< sorted by pointer
   /// Origins that were removed from the cluster, also sorted by pointer. New snapshots leave out their rows.
@@ -120,7 +120,8 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     return unreachable_ == nullptr || !unreachable_->contains(registration.origin);
   }
   [[nodiscard]] bool has_rows_of(const origin_ptr& origin) const noexcept;
-  /// The opposite of `chunk::has_one_type`, for all rows of the snapshot. Also cached in the spare bit.
+  /// True if the rows differ in their message types, or if a remote row's type has no name. The answer is cached in the
+  /// spare bit of `counted_array`.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
   [[nodiscard]] const row& front() const noexcept;
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }
@@ -195,7 +196,7 @@ using snapshot_ptr = key_snapshot::pointer;
 /// Returns a copy of `rows` that uses the set `unreachable`, or `rows` itself if no row would be affected.
 [[nodiscard]] snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& unreachable);
 
-/// True if both have the same registrations and reachability. For speed, it skips chunks that both share.
+/// True if both snapshots have the same registrations and reachability. For speed, it skips the chunks that they share.
 [[nodiscard]] bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept;
 /// Returns whether the two snapshots differ in their rows of the message type `type`. Call it only if `same_content`
 /// is false: when all rows have that type, it returns true without comparing them. It skips chunks that both share.

@@ -15,7 +15,8 @@
 namespace muster {
 namespace receptionist {
 
-/// Returns `refs[index]` for an index that comes from the program, and throws `refused` if it is out of range.
+/// Returns `refs[index]`. The index comes from user code, so this function checks it, and throws `refused` if it is out
+/// of range.
 template <typename Refs>
 [[nodiscard]] const auto& ref_at(const Refs& refs, std::size_t index) {
   if (index < refs.size()) return refs[index];
@@ -68,7 +69,8 @@ class ref_list {
 
   receptionist::snapshot_ptr rows_;  ///< one row for each registration under the key; null if there is none
   which selection_{which::all};
-  // Stored here, because another data member in `listing` would break users' structured bindings.
+  // The value of `listing::is_complete()`. It is stored here, because another data member in `listing` would break
+  // users' structured bindings.
   bool is_complete_{false};
 };
 
@@ -89,7 +91,7 @@ struct listing {
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
     refs.is_complete_ = is_whole;
     // The listing omits actors that are registered with a type other than T. Log these mismatches here, because the
-    // refs are built only if someone reads them. `is_mixed` means that the rows may differ in their types.
+    // refs are built only on first access. `is_mixed` means that the rows may differ in their types.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }

@@ -254,7 +254,8 @@ void listing_table::publish_reachability() {
   const auto gone_count = [](const unreachable_ptr& origins) { return origins ? origins->gone.size() : 0; };
   if (gone_count(unreachable_) == gone_count(unreachable_published_) &&
       same_origins(unreachable_.get(), unreachable_published_.get())) {
-    unreachable_ = unreachable_published_;  // the changes of this turn cancel out
+    // The reachability changes since the last call cancel out, so there is nothing to publish.
+    unreachable_ = unreachable_published_;
     return;
   }
   // Publish the set of unreachable nodes before any snapshot that refers to this set.

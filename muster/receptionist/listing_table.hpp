@@ -53,10 +53,10 @@ class listing_table {
   // --- registrations ---
 
   [[nodiscard]] bool has_own(const any_key& key, const gossip::entry& entry) const;
-  /// Returns false if the entry is already registered.
+  /// Adds a local registration. Returns false if the entry is already registered.
   bool add_own(const any_key& key, const gossip::entry& entry);
   bool remove_own(const any_key& key, const gossip::entry& entry);
-  /// Unchecked versions, for a caller that already knows whether the entry exists.
+  /// Like `add_own` and `remove_own`, but without checking whether the entry exists. The caller must already know that.
   void add_own_unchecked(const any_key& key, gossip::entry entry) {
     record_edit(key, own_row(std::move(entry)), /*is_removal=*/false);
   }
@@ -75,7 +75,8 @@ class listing_table {
   struct pending_update {
     directory_update update;
     std::size_t next{0};  ///< the index of the next change
-    /// The origins whose rows the first call has hidden. `handle_some` skips the changes of these origins.
+    /// The removed nodes whose rows the first call of `handle_some` has hidden. Their entries in `update.changes` are
+    /// skipped.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
   /// Like `handle`, but applies at most `changes_max` changes. Returns true when the whole update is applied. The table
@@ -156,8 +157,8 @@ class listing_table {
   void record_edit(const any_key& key, row value, bool is_removal);
   /// Returns the key's unpublished changes, and makes the next `poll_notices` visit the key.
   key_changes& touch(const any_key& key);
-  /// Hides each origin for which `update` contains both the status `gone` and the removal of all the origin's rows.
-  /// Returns these origins.
+  /// Finds the nodes that `update` reports as `gone` and whose rows it removes completely. Hides their rows from all
+  /// listings at once, and returns these nodes.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
   void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.

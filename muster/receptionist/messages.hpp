@@ -21,13 +21,14 @@ namespace muster::receptionist {
 
 // --- answers ---
 
-/// From now on the actor can be found under this key.
+/// The answer to `register_`. From now on, the actor can be found under this key.
 struct registered {
   any_key key;
   any_ref ref;
 };
 
-/// This node now has no registration of the actor under this key. The answer is the same if there never was one.
+/// The answer to `deregister`. This node now has no registration of the actor under this key. The answer is the same if
+/// there never was one.
 struct deregistered {
   any_key key;
   any_ref ref;
@@ -55,8 +56,8 @@ struct register_refused {
   std::string sentence;  ///< the error text
 };
 
-/// A subscriber limit was reached, so no listing will come. If the subscriber does not accept this type, this answer
-/// becomes a dead letter and an error is logged.
+/// The answer to a `subscribe` that exceeds a limit on subscribers. No listing will follow. If the subscriber does not
+/// accept this type, this answer becomes a dead letter and an error is logged.
 template <typename T>
 struct subscribe_rejected {
   service_key<T> key;

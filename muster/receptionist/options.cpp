@@ -56,7 +56,8 @@ result<settings> options::resolve(any_duration gossip_interval) const {
 }
 
 result<settings> options::apply_to(settings defaults) const {
-  // A setter's value replaces its property, so that both get the same checks.
+  // Write each setter's value over the corresponding property, so that setters and properties go through the same
+  // validation.
   property_map merged = properties_;
   const auto set = [&](std::string_view short_name, std::string value) {
     merged.insert_or_assign(fmt::format("{}{}", prefix, short_name), std::move(value));

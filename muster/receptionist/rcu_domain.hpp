@@ -19,7 +19,7 @@ namespace muster::receptionist {
 /// new readers to that other column. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls
 /// instead of waiting.
 class rcu_domain {
-  /// A row of the table. Threads are spread over the stripes to reduce contention.
+  /// One row of the table of reader counters. Threads are spread over the rows to reduce contention.
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> readers{};
   };
@@ -66,7 +66,7 @@ class rcu_domain {
 
   std::array<stripe, stripe_count> stripes_{};
   std::atomic<std::size_t> current_column_{0};
-  // Writer only.
+  // Only the writer accesses the members below.
   std::vector<task> retired_;
   std::vector<task> draining_;  ///< the `release` tasks to run once both columns have been seen at zero
   std::array<bool, 2> seen_empty_{};

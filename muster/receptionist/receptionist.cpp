@@ -93,7 +93,7 @@ any_listing handle::lookup(const any_key& key) const {
 
 void handle::find_complete(const any_key& key, duration timeout,
                            std::function<void(const result<any_listing>&)> on_done) const {
-  // A handle may outlive its actor system and that system's executor.
+  // Check for a stopped system before asking, because a handle may outlive its actor system and that system's executor.
   if (kernel()->has_stopped()) return on_done(fail(errc::unavailable, "the actor system has stopped"));
   actor_kernel::ask<any_listing>(
       kernel(), ref_,

@@ -44,8 +44,8 @@ class handle {
   /// Like the typed `lookup`, but lists the key's actors of every message type.
   [[nodiscard]] any_listing lookup(const any_key& key) const;
 
-  /// Returns a future for the key's listing, which is ready once the listing `is_complete`. It holds an error with the
-  /// reason after `timeout`, or if the node has left or lacks a majority. An actor must not wait for a future, and
+  /// Returns a future for the key's listing, which is ready once the listing `is_complete`. The future holds an error
+  /// if `timeout` passes first, or if the node has left or lacks a majority. An actor must not wait for a future, and
   /// should ask with `find::when_complete` instead.
   template <typename T>
   [[nodiscard]] std::future<result<listing<T>>> find_complete(const service_key<T>& key,
@@ -72,7 +72,7 @@ class handle {
   /// The internal state of the receptionist's actor system. The publish/subscribe topics of `muster/routing` use it.
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept;
 
-  /// True if the node is a guest, which registers nothing.
+  /// True if the node is a guest: it uses a cluster without being a member, and cannot register actors.
   [[nodiscard]] bool is_guest() const noexcept;
   [[nodiscard]] receptionist::counters counters() const;
   [[nodiscard]] const receptionist::settings& settings() const noexcept;
@@ -105,7 +105,7 @@ class handle {
                                        const options& requested = {});
 [[nodiscard]] result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {});
 
-/// Like `try_start`, but these throw `muster::refused`.
+/// The `start` functions are like `try_start`, but throw `muster::refused` instead of returning an error.
 handle start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const options& requested = {});
 handle start(actor_system& system, std::shared_ptr<directory> registrations, const options& requested = {});
 handle start(actor_system& system, std::nullptr_t, const options& requested = {});

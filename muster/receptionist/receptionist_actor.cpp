@@ -14,8 +14,8 @@ namespace {
 /// Acknowledgements wait for the end of a turn, so a turn ends after this many changes even if more messages are
 /// queued. A `directory_update` with more changes is applied in pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
-/// The more registrations there are, the more it costs to publish the listings at the end of a turn. So with many
-/// registrations a turn may exceed `turn_changes_max`, up to this number of changes.
+/// The upper limit on changes per turn in a large table. Publishing the listings at the end of a turn costs more as the
+/// table grows, so a large table allows more than `turn_changes_max` changes per turn.
 constexpr std::size_t scaled_turn_changes_max = 8192;
 constexpr std::size_t waiting_finds_max = 10'000;
 
@@ -108,7 +108,7 @@ void receptionist_actor::end_turn(context& self, const directory_update* update)
   const auto notices = table_.poll_notices();
   if (update != nullptr) shared_->views->raise(*update);
   const std::vector<answer> answers = std::exchange(answers_, {});
-  // The next turn probably has a similar number of answers.
+  // Reserve space, because the next turn probably has a similar number of answers.
   answers_.reserve(std::min<std::size_t>(answers.size(), 64));
   for (const answer& queued : answers) {
     catch_and_log(self, "an acknowledgement",
@@ -353,7 +353,7 @@ void receptionist_actor::handle(context& self, deregister& command) {
 
 void receptionist_actor::handle(context& self, find& command) {
   if (!command.reply_to) {
-    increment(shared_->counters.messages_without_use);  // counts requests with a null ref for the answer
+    increment(shared_->counters.messages_without_use);  // counts requests whose `reply_to` is null
     return self.unhandled<find>();
   }
   const cluster::view_state view = shared_->views->of(command.key);

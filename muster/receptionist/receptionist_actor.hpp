@@ -80,14 +80,15 @@ class receptionist_actor final : public actor<message> {
   /// Commits and publishes the changes, and then sends acknowledgements and listings. `update`, if not null, says which
   /// listings are now complete. Its changes must already be applied.
   void end_turn(context& self, const directory_update* update = nullptr);
-  /// Notifies the subscribers whose listings have become complete, and answers the finds that need not wait any longer.
+  /// Notifies the subscribers whose listings have become complete, and answers the `find::when_complete` requests that
+  /// no longer need to wait.
   void report_views(context& self);
   /// Ends the turn, processes the next piece of the backlog, and schedules another turn if needed.
   void take_next_turn(context& self);
   /// Processes up to `changes_max` changes of the backlog.
   void process_backlog(context& self, std::size_t changes_max);
   void finish_update(context& self, const directory_update& update);
-  /// Called when the node has left its cluster or was removed.
+  /// Starts rejecting new registrations. Called when the node has left its cluster or was removed.
   void close(const directory_update::closing& closing);
   /// Called when the node has rejoined. Adds the local registrations to the directory again.
   void reopen(context& self);

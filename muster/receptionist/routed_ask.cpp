@@ -20,8 +20,8 @@ struct attempt_due {
   static constexpr bool skips_dead_letter = true;
 };
 
-/// Tells a `routed_ask` when to retry. It does so by answering an ask, so the timeout fires even if this actor gets no
-/// thread.
+/// An actor that signals a `routed_ask` when to retry. The signal is the reply to an ask, so that the ask's timeout
+/// still fires if this actor is never scheduled.
 class routee_watch final : public actor<actor_ref<attempt_due>> {
  public:
   routee_watch(std::weak_ptr<const routed_ask> ask, instant start, duration delay)
@@ -54,7 +54,7 @@ routed_ask::routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, durat
       deadline_{actor_kernel::deadline_after(start_, timeout)} {}
 
 void routed_ask::attempt() {
-  // A router may outlive its actor system and that system's executor.
+  // Check this before using the executor, because a router may outlive its actor system and that system's executor.
   if (kernel_->has_stopped()) return give_up(stopped_error());
   // Send nothing on behalf of a stopped actor, which may be a singleton that has lost its lease.
   if (asker_ != nullptr && asker_->is_stopped()) {

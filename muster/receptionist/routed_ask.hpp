@@ -13,10 +13,11 @@
 
 namespace muster::receptionist {
 
-/// A routee that has rejected a request, or to which the request could not be delivered.
+/// A routee (one of a router's target actors) that has rejected a request, or to which the request could not be
+/// delivered.
 struct refuser {
   any_ref routee;
-  bool is_gone{false};  ///< it has stopped, or its node is unreachable or about to stop
+  bool is_gone{false};  ///< the routee has stopped, or its node is unreachable or about to stop
 };
 
 /// An ask that goes through a router. It waits for a routee, and retries with another only if the request is known not

@@ -45,13 +45,13 @@ class router {
   [[nodiscard]] static choice round_robin() { return in_turn(std::make_shared<std::atomic<std::size_t>>(0)); }
   /// Internal: like `round_robin`, with a counter that several routers share.
   [[nodiscard]] static choice in_turn(std::shared_ptr<std::atomic<std::size_t>> counter) {
-    return indifferent{[next = std::move(counter)](auto refs, const T&) {
+    return non_sticky{[next = std::move(counter)](auto refs, const T&) {
       return next->fetch_add(1, std::memory_order_relaxed) % count_of(refs);
     }};
   }
   /// Chooses uniformly at random. The same seed gives the same sequence.
   [[nodiscard]] static choice random(std::uint64_t seed) {
-    return indifferent{[state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
+    return non_sticky{[state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
       prng generator{state->fetch_add(1, std::memory_order_relaxed)};
       return static_cast<std::size_t>(generator.below(count_of(refs)));
     }};
@@ -79,7 +79,7 @@ class router {
 
   /// Applies the strategy `among` to this node's actors, or to the remote actors if there is no local one.
   [[nodiscard]] static choice prefer_local(choice among = round_robin()) {
-    const bool stays_indifferent = is_indifferent(among);
+    const bool stays_non_sticky = is_non_sticky(among);
     choice local_first = [among = std::move(among)](auto refs, const T& message) {
       std::vector<actor_ref<T>> local;
       std::ranges::copy_if(refs, std::back_inserter(local), [](const any_ref& ref) { return !ref.is_remote(); });
@@ -87,7 +87,7 @@ class router {
       return static_cast<std::size_t>(std::ranges::find(refs, receptionist::ref_at(local, among(local, message))) -
                                       refs.begin());
     };
-    return stays_indifferent ? indifferent{std::move(local_first)} : local_first;
+    return stays_non_sticky ? non_sticky{std::move(local_first)} : local_first;
   }
 
   /// Sends to one actor. If there is none, the message becomes a dead letter. While the node is still gathering
@@ -111,7 +111,7 @@ class router {
   ///
   /// The ask is retried with another actor only if the request is known not to have been delivered, so a request is
   /// handled at most once. A retry overrides the strategy's choice only if the chosen actor is gone. So with `by_hash`,
-  /// a request never moves to another actor just because its own is busy.
+  /// a request never moves to another actor just because the chosen actor is busy.
   template <actor_kernel::askable Request>
   [[nodiscard]] auto ask(Request request, any_duration timeout = default_ask_timeout) const {
     actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
@@ -139,7 +139,8 @@ class router {
     return ask(std::move(request), std::forward<Rest>(rest)...);
   }
 
-  /// Internal: see `actor_kernel::ask_request`.
+  /// Internal: starts an ask through this router, and calls `complete` with the result; see
+  /// `actor_kernel::ask_request`.
   template <typename Request, typename Complete>
   void start_ask(Request request, duration timeout, Complete complete, actor_kernel::cell* asker) const {
     using typed_ask = receptionist::typed_routed_ask<Derived, Request, Complete>;
@@ -185,8 +186,8 @@ class router {
  protected:
   explicit router(choice strategy) : strategy_{std::move(strategy)} {}
 
-  /// If `Derived` redefines this constant as true, it must also supply `early()`, `early_key()`, `is_gathering()` and
-  /// `awaits_first_routee()`.
+  /// Whether the router buffers messages until this node knows the routees. If `Derived` redefines this constant as
+  /// true, it must also supply `early()`, `early_key()`, `is_gathering()` and `awaits_first_routee()`.
   static constexpr bool keeps_early_messages = false;
 
   // `Derived` may redefine the next two functions.
@@ -242,19 +243,20 @@ class router {
     return derived().early().send_to_all(std::make_unique<early_target>(derived()), send);
   }
 
-  /// A program's own strategy may pass a selection of the routees to a built-in one, and that selection may be empty.
+  /// Returns the number of refs, and throws `refused` if there are none. That can happen if a custom strategy filters
+  /// the routees and passes the rest to a built-in strategy.
   [[nodiscard]] static std::size_t count_of(std::span<const actor_ref<T>> refs) {
     if (!refs.empty()) return refs.size();
     throw refused{{errc::invalid_argument, "a routing strategy needs at least one actor to choose from"}};
   }
 
   /// Marks a strategy that treats all actors as interchangeable, such as round robin.
-  struct indifferent {
+  struct non_sticky {
     choice choose;
     std::size_t operator()(std::span<const actor_ref<T>> refs, const T& message) const { return choose(refs, message); }
   };
-  [[nodiscard]] static bool is_indifferent(const choice& strategy) noexcept {
-    return strategy.template target<indifferent>() != nullptr;
+  [[nodiscard]] static bool is_non_sticky(const choice& strategy) noexcept {
+    return strategy.template target<non_sticky>() != nullptr;
   }
 
   [[nodiscard]] actor_ref<T> pick_except(const T& message, std::span<const receptionist::refuser> refusers) const {
@@ -262,9 +264,10 @@ class router {
     const auto refusal_of = [&](const any_ref& routee) {
       return std::ranges::find(refusers, routee, &receptionist::refuser::routee);
     };
-    // Hide busy actors only from an `indifferent` strategy. Any other strategy may pin a key to the actor that holds
-    // the key's state, so it must still see that actor.
-    const bool hides_busy = is_indifferent(strategy_);
+    // Choose again, without the actors that are gone. Leave out busy actors too if the strategy treats all actors as
+    // interchangeable. Any other strategy may pin a key to the actor that holds the key's state, so it must still see a
+    // busy actor.
+    const bool hides_busy = is_non_sticky(strategy_);
     const auto refs = derived().routees();
     std::vector<actor_ref<T>> offered;
     for (const auto& routee : refs.view()) {

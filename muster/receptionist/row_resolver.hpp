@@ -24,7 +24,7 @@ struct counters {
   std::uint64_t listings_told{0};           ///< listings sent, in answer to `find` or to a subscriber
   /// Cases in which a key was requested with one message type but registered with another. Repeats are not counted.
   std::uint64_t mismatched_types{0};
-  std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` requests with a null ref to answer to
+  std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` requests whose reply ref was null
   std::uint64_t failures{0};              ///< exceptions while handling a message; each is logged as an error
 };
 

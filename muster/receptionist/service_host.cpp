@@ -33,8 +33,8 @@ spawn_options service_host::with_restarts(spawn_options options, bool can_restar
     options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
                           /*window=*/std::chrono::seconds{1}, given.backoff};
   }
-  // Let the other coroutines survive an exception, unless the program has chosen a stop or a backoff. Either choice
-  // asks for all work to end.
+  // When one coroutine throws, keep the actor's other coroutines running. Do not keep them if the program has
+  // configured a stop or a backoff, because both mean that all of the actor's work should end.
   options.on_failure.spares_coroutines =
       given.backoff == duration{0} && (given.is_unchosen || given.on_failure == supervision::action::restart);
   return options;

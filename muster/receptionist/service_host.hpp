@@ -16,20 +16,20 @@ struct service_options {
   bool prefers_local{false};  ///< use the actors of other nodes only while this node has none
 };
 
-/// Offers services under keys, and calls them. It is a thin layer over an actor system and its receptionist. A program
-/// uses the subclass `muster::node`; a test creates a `service_host` for each simulated node. Any thread may use it,
-/// and copies are cheap.
+/// Lets a program offer services under keys, and call services. It is a thin layer over an actor system and its
+/// receptionist. A program uses the subclass `muster::node`; a test creates a `service_host` for each simulated node.
+/// Any thread may use it, and copies are cheap.
 class service_host {
  public:
   /// Starts the receptionist unless it runs already. `cluster_node` may be null. The system must outlive all copies.
   service_host(actor_system& system, std::shared_ptr<muster::cluster::node> cluster_node);
 
-  /// Spawns an actor that runs `handler`, and registers it under `key` until it stops. The handler takes
-  /// `(self, message)` or `(message)`, and its return value is the answer to a request. By default, the actor's name
-  /// begins with the key. Throws `refused`.
+  /// Spawns an actor that runs `handler`, and registers it under `key` until it stops. The handler takes `(self,
+  /// message)` or `(message)`, and its return value is the answer to a request. By default, the actor's name begins
+  /// with the key. Throws `refused` if the node is a guest or the actor cannot be spawned.
   ///
   /// If the handler throws, the actor restarts with a fresh copy of the handler, or stops if the handler cannot be
-  /// copied. The old copy's other coroutines keep running.
+  /// copied. After a restart, the other coroutines that the old handler started keep running.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
     return offer(key, spawn_options{}, std::move(handler));
@@ -47,7 +47,7 @@ class service_host {
     if (!spawned) throw refused{std::move(spawned).error()};
     return offer(key, *std::move(spawned));
   }
-  /// Registers an actor of this node for as long as it lives. On a guest it throws `refused`.
+  /// Registers an existing local actor under `key` until the actor stops. Throws `refused` if the node is a guest.
   template <typename T, typename M>
   actor_ref<T> offer(const service_key<T>& key, actor_ref<M> actor) const {
     static_assert(actor_kernel::accepts_message<M, T>, "the actor must accept every message of the key");
@@ -56,8 +56,9 @@ class service_host {
     return actor;
   }
 
-  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key share a round robin, whose
-  /// starting point varies between nodes. Until the key's first actor is known, `tell` buffers messages for up to 5 s.
+  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key share one round-robin counter,
+  /// whose starting value varies between nodes. Until the key's first actor is known, `tell` buffers messages for up to
+  /// 5 s.
   template <typename T>
   [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options = {}) const {
     auto in_turn = group_router<T>::in_turn(turn_counter_of(key));
@@ -65,18 +66,19 @@ class service_host {
     return {receptionist_, key, std::move(in_turn), /*is_service=*/true};
   }
 
-  /// The same as `system().spawn`.
+  /// Spawns an actor. A shorthand for `system().spawn`.
   template <typename T, typename... Args>
   auto spawn(std::string_view name, Args&&... args) const {
     return system_->spawn<T>(name, std::forward<Args>(args)...);
   }
-  /// `Options` is a template parameter so that `spawn({}, ...)` chooses the other overload, and is not ambiguous.
+  /// Spawns an actor with options. `Options` is a template parameter so that `spawn({}, ...)` chooses the other
+  /// overload, and is not ambiguous.
   template <typename T, std::same_as<spawn_options> Options = spawn_options, typename... Args>
   auto spawn(const Options& options, Args&&... args) const {
     return system_->spawn<T>(options, std::forward<Args>(args)...);
   }
 
-  /// A guest calls services, but offers none.
+  /// True if the node is a guest: it can call a cluster's services, but is not a member and cannot offer any.
   [[nodiscard]] bool is_guest() const noexcept { return receptionist_.is_guest(); }
   [[nodiscard]] actor_system& system() const noexcept { return *system_; }
   [[nodiscard]] const std::shared_ptr<muster::cluster::node>& cluster() const noexcept { return cluster_; }

@@ -86,7 +86,7 @@ const key_snapshot* snapshot_table::peek(const any_key& key) const noexcept {
 }
 
 void snapshot_table::put(const any_key& key, snapshot_ptr snapshot) {
-  // This rate is enough to finish one resize before the next one is needed.
+  // Each `put` advances a resize by this many buckets, which is enough to finish one resize before the next is needed.
   constexpr std::size_t buckets_per_put = 16;
   move_buckets(buckets_per_put);
   table& current = *table_.load(std::memory_order_relaxed);

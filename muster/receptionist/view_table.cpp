@@ -7,7 +7,8 @@ namespace muster::receptionist {
 using cluster::view_state;
 
 view_state view_table::of_followed(const any_key& key) {
-  // Do not follow a key that is longer than this. No member accepts it, and a gateway could not decode the request.
+  // Do not subscribe at the gateway to a key that is longer than this. No member accepts such a key, and a gateway
+  // could not decode the request.
   constexpr std::size_t key_bytes_max = std::size_t{32} * 1024;
   const view_state state = state_;
   if (state == view_state::cut_off || key.id().size() > key_bytes_max) return state;

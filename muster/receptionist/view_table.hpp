@@ -33,7 +33,7 @@ class view_table {
   const directory& source_;
   const bool is_guest_;
   std::atomic<cluster::view_state> state_;
-  // On a guest: the followed keys, and whether each key's listing is complete.
+  // Used only on a guest: the keys that it subscribes to at its gateway, and whether each key's listing is complete.
   actor_kernel::guarded<std::unordered_map<any_key, bool>> followed_;
 };
 

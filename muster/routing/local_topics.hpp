@@ -26,7 +26,7 @@ struct subscription_changed {
 
 /// The subscribers and relays of all topics on one node. The class does not depend on the topics' message types. A
 /// *relay* is the actor that copies a topic's messages to the local subscribers. Any thread may use this class.
-/// Internal to this folder.
+/// Internal to this directory.
 class local_topics final : public actor_kernel::spawning<local_topics>,
                            public std::enable_shared_from_this<local_topics> {
  public:

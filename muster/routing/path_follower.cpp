@@ -29,8 +29,9 @@ struct retry_questions {
 using follower_message =
     std::variant<cluster::member_news, cluster::path_answer, local_routee_changed, retry_questions>;
 
-/// Drives a `routee_table`, which decides whom to watch and whom to send a *question*: "Do you have an actor at this
-/// path?" This actor runs no user code.
+/// The system actor that keeps a path router's routees up to date. It drives a `routee_table`, which decides which
+/// members to watch, and which to ask whether they have an actor at the path (a *question*). This actor runs no user
+/// code.
 class follower_actor final : public actor<follower_message> {
  public:
   follower_actor(std::shared_ptr<cluster::node> cluster_node, routee_table table, path_follower::listener on_change)

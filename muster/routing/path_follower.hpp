@@ -35,8 +35,9 @@ class path_follower {
   void publish_unrouted(const actor_kernel::message_type& type) const;
   [[nodiscard]] error no_actor_error() const;
 
-  /// True until all reachable members have answered, but only if the router was created while its node was still
-  /// gathering registrations.
+  /// Whether the router is still discovering its routees at startup, and so buffers messages. That applies only to a
+  /// router that was created while its node was still gathering registrations. It ends when all reachable members have
+  /// answered.
   [[nodiscard]] bool is_gathering() const noexcept { return *is_gathering_; }
   [[nodiscard]] receptionist::early_messages& early() const noexcept { return *early_; }
   [[nodiscard]] const any_key& early_key() const noexcept { return early_key_; }

@@ -47,8 +47,9 @@ void routee_table::handle_members(const cluster::member_news& update) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end()) return;
-  // `unsupported` means that the member ended the watch on its node actor, as an old build does. But an old build
-  // never answers. So this node or the member refused that watch at its limit on watches.
+  // The member was taken for an old build without path routers, because the watch on its node actor ended. But an old
+  // build never answers. So the watch must have been rejected because a node reached its limit on watches. Accept the
+  // answer.
   if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
   if (!is_awaited(answer.node, found->second)) return;
   // The answer says which actor, if any, the member has at `path_`. The table then watches `answer_watch_target`, and

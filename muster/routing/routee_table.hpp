@@ -15,15 +15,15 @@ namespace muster::routing {
 
 /// Tracks which members of the cluster have an actor at one path. These actors are the *routees*. The table asks each
 /// member whether it has such an actor, and then sets a watch that ends when that actor starts or stops. Then the table
-/// asks again. See "Paths" in docs/internals/protocols/cluster.md. The table does no I/O. Internal to this folder.
+/// asks again. See "Paths" in docs/internals/protocols/cluster.md. The table does no I/O. Internal to this directory.
 class routee_table {
  public:
   struct watch_change {
     actor_address target;
-    bool is_wanted{true};  ///< false: unwatch
+    bool is_wanted{true};  ///< true to start watching `target`, false to stop
   };
   struct effects {
-    std::vector<watch_change> watches;     ///< apply them in this order
+    std::vector<watch_change> watches;     ///< the watches to start or stop, in this order
     std::vector<actor_address> questions;  ///< where to send a `path_question`
   };
 
@@ -35,7 +35,8 @@ class routee_table {
   void handle_members(const cluster::member_news& update);
   void handle_answer(const actor_address& answer);
   void handle_watch_ended(const actor_address& target);
-  /// Repeats the unanswered questions. Call it periodically while `wants_retry` is true.
+  /// Asks again each member that has not answered whether it has an actor at the path. Call it periodically while
+  /// `wants_retry` is true.
   void handle_retry();
   [[nodiscard]] bool wants_retry() const;
   [[nodiscard]] effects poll_effects() { return std::exchange(effects_, {}); }
@@ -43,7 +44,7 @@ class routee_table {
   /// Returns the routees, sorted by node. The addresses for this node and for members that have not answered yet have
   /// `any_incarnation`.
   [[nodiscard]] std::vector<actor_address> routees() const;
-  /// Whether every reachable member has answered.
+  /// True if every reachable member has answered whether it has an actor at the path.
   [[nodiscard]] bool is_settled() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
 

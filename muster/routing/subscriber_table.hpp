@@ -26,12 +26,13 @@ struct topic_id {
 using subscriber_list = std::shared_ptr<const std::vector<any_ref>>;
 
 /// The local subscribers of all topics. The table limits their number according to the receptionist's settings. It does
-/// no I/O. Internal to this folder.
+/// no I/O. Internal to this directory.
 class subscriber_table {
  public:
-  /// Adding the same subscription again has no effect. Fails with `limit_exceeded` and a message that names the limit.
+  /// Subscribes an actor to a topic. Adding the same subscription again has no effect. Fails with `limit_exceeded` and
+  /// a message that names the limit.
   [[nodiscard]] result<void> add(const topic_id& id, const any_ref& subscriber, const receptionist::settings& limits);
-  /// Returns false if there was no such subscription.
+  /// Removes a subscription. Returns false if it did not exist.
   bool remove(const topic_id& id, const any_ref& subscriber);
 
   [[nodiscard]] std::size_t count(const topic_id& id) const;

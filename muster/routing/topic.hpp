@@ -29,7 +29,7 @@ namespace muster {
 template <std::copy_constructible T>
 class topic {
  public:
-  /// Throws `refused` unless the name has 1 to 256 bytes.
+  /// Creates a handle to the topic `name`. Throws `refused` unless the name has 1 to 256 bytes.
   topic(const receptionist::handle& services, std::string_view name)
       : key_{routing::relay_key(name)},
         id_{std::string{name}, message_name<T>},
@@ -86,7 +86,7 @@ class topic {
   [[nodiscard]] result<void> subscribe(const actor_ref<T>& subscriber) const {
     return topics_->subscribe(id_, subscriber, [this](const spawn_options& options) { return spawn_relay(options); });
   }
-  /// A message that was already published may still arrive.
+  /// Ends the actor's subscription. A message that was already published may still arrive.
   void unsubscribe(const any_ref& subscriber) const { topics_->unsubscribe(id_, subscriber); }
 
   [[nodiscard]] const std::string& name() const noexcept { return id_.name; }

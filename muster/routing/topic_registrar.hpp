@@ -19,7 +19,7 @@ struct relay_timeout {
 };
 
 /// The system actor that watches a node's subscribers, and keeps a topic's relay registered with the receptionist as
-/// long as the topic has local subscribers. Internal to this folder.
+/// long as the topic has local subscribers. Internal to this directory.
 class topic_registrar final : public actor<std::variant<subscription_changed, relay_timeout>> {
  public:
   explicit topic_registrar(std::shared_ptr<local_topics> topics) : topics_{std::move(topics)} {}
