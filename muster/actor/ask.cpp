@@ -144,7 +144,9 @@ void pending_ask::end_without_answer() {
   if (is_stopped()) return;
   if (target_ && target_->stands_for_key()) {
     return fail_with(
-        {errc::unavailable, fmt::format("{} has dropped the request, or it could not be delivered", target_->path())});
+        {errc::unavailable,
+         fmt::format("{} will not answer: the request was not delivered, or its reply_to was dropped unanswered",
+                     target_->path())});
   }
   fail_with({errc::unavailable,
              fmt::format("{} stopped before it answered", target_ ? target_->address() : actor_address{})});

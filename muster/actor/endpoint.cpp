@@ -32,7 +32,7 @@ std::string cause_of(tell_outcome outcome, const endpoint& to) {
       return fmt::format("the send queue of the node '{}' has reached cluster.in-flight-bytes-max or 200,000 messages",
                          to.kernel().node().name);
     case tell_outcome::too_large:
-      return fmt::format("it exceeds cluster.frame-bytes-max of the node '{}'", to.kernel().node().name);
+      return fmt::format("its size exceeds cluster.frame-bytes-max of the node '{}'", to.kernel().node().name);
     case tell_outcome::unsendable:
       return "its type needs a message_name and serialisable members; a member such as a JSON value needs a "
              "muster::codec";
@@ -65,7 +65,8 @@ tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
           errc::limit_exceeded,
           "the message for {} is too large to send; shorten it or raise cluster.frame-bytes-max of the node '{}'",
           to.address(), to.kernel().node().name);
-    case tell_outcome::overloaded: return fail(errc::limit_exceeded, "{} is overloaded", to.address());
+    case tell_outcome::overloaded:
+      return fail(errc::limit_exceeded, "{} is overloaded and rejected the request; try again later", to.address());
     case tell_outcome::unreachable:
       return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());
   }

@@ -4,13 +4,13 @@ namespace muster::actor_kernel {
 
 error unanswerable(const endpoint& target, const message_type& request) {
   if (target.is_stopped()) return to_result(tell_outcome::stopped, target).error();
-  return {errc::incompatible,
-          fmt::format("{} takes '{}', but does not answer it: make it a muster::actor_of, or return the reply",
-                      target.address(), request.log_name)};
+  return {errc::incompatible, fmt::format("{} accepts '{}' but cannot answer it; derive the actor from "
+                                          "muster::actor_of, or make its function return the reply",
+                                          target.address(), request.log_name)};
 }
 
 owed_answer::~owed_answer() {
-  if (reply_to_) refs::target(reply_to_)->try_fail_ask({errc::unavailable, "the actor has stopped before it answered"});
+  if (reply_to_) refs::target(reply_to_)->try_fail_ask({errc::unavailable, "the actor stopped before it answered"});
 }
 
 void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const error& cause) {
@@ -18,7 +18,7 @@ void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const 
   handler_cell.write(event{severity::warning, "error_not_delivered"}
                          .with("actor", handler_cell.path())
                          .with("to", reply_to)
-                         .with("message", cause.message));
+                         .with("message", "the handler returned an error, but no ask waits for it: " + cause.message));
 }
 
 void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception) {
@@ -26,7 +26,8 @@ void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, co
   // Supervision logs the exception, so nothing is logged here if `reply_to` does not belong to an ask.
   const auto fail_ask = [&](std::string_view text) {
     refs::target(reply_to)->try_fail_ask(
-        {errc::outcome_unknown, fmt::format("{} has failed: {}", handler_cell.address(), text)});
+        {errc::outcome_unknown,
+         fmt::format("{} threw an exception while handling the request: {}", handler_cell.address(), text)});
   };
   try {
     std::rethrow_exception(exception);

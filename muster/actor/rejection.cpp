@@ -16,14 +16,15 @@ error error_of(dead_letter_reason reason, const endpoint& to, std::string_view t
     case dead_letter_reason::unsendable:
       if (cause.empty()) return to_result(tell_outcome::too_large, to).error();
       return {errc::limit_exceeded,
-              fmt::format("{} cannot take a request '{}': {}", to.address(), declared_part(type_name), cause)};
+              fmt::format("{} cannot accept a request '{}': {}", to.address(), declared_part(type_name), cause)};
     case dead_letter_reason::overloaded: return to_result(tell_outcome::overloaded, to).error();
     case dead_letter_reason::unhandled:
-      if (cause.empty()) cause = "the actor does not accept this type, or its node has another definition of it";
+      if (cause.empty()) cause = "the actor does not accept this type, or its node has a different definition of it";
       return {errc::incompatible,
               fmt::format("{} cannot read a request '{}': {}", to.address(), declared_part(type_name), cause)};
     case dead_letter_reason::expired:
-      return {errc::timed_out, fmt::format("the request has expired before {} could handle it", to.address())};
+      return {errc::timed_out,
+              fmt::format("the request timed out in the queue before {} could handle it", to.address())};
     case dead_letter_reason::unreachable:
     case dead_letter_reason::may_have_arrived: break;
   }

@@ -11,7 +11,9 @@ namespace {
 /// Unlike notifications from the queues, polling adds no cost to each message.
 constexpr duration room_check_interval = std::chrono::milliseconds{1};
 
-result<void> no_room() { return fail(errc::timed_out, "the receiver still has no room for further messages"); }
+result<void> no_room() {
+  return fail(errc::timed_out, "timed out waiting for room in the receiver's queue; send more slowly, or wait longer");
+}
 
 void check_room_after(duration delay, cell& sender, std::function<bool()> has_room, instant deadline,
                       std::function<void(result<void>)> done) {

@@ -72,7 +72,10 @@ void work_state::when_done(std::shared_ptr<work_state> work, task then) {
 
 void work_state::check_readable() const {
   if (!was_awaited_) throw std::logic_error{"an awaitable has no outcome yet: co_await it first"};
-  if (is_taken) throw std::logic_error{"the outcome of an awaitable is gone: to share it, co_await it as a variable"};
+  if (is_taken) {
+    throw std::logic_error{
+        "the outcome of this awaitable was already moved out; to read it more than once, co_await it as a variable"};
+  }
   if (exception) std::rethrow_exception(exception);
 }
 

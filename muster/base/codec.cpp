@@ -99,7 +99,7 @@ std::size_t byte_reader::count(std::size_t item_bytes_min) noexcept {
 
 result<void> byte_reader::finish(std::string_view subject) const {
   if (failed_) {
-    return fail(errc::corrupt, "{} ends too early or contains a size that exceeds the remaining bytes", subject);
+    return fail(errc::corrupt, "{} is truncated or contains an invalid size or value", subject);
   }
   if (!rest_.empty()) return fail(errc::corrupt, "{} has extra bytes at its end ({})", subject, rest_.size());
   return {};

@@ -33,11 +33,12 @@ result<void> check_limits(const service_instance& instance) {
   if (auto valid = check_line("an instance's id", instance.id, service_name_bytes_max); !valid) return valid;
   if (instance.address.size() > service_name_bytes_max || !is_word_with(".:-_%", instance.address) ||
       std::ranges::count(instance.address, ':') == 1 || instance.address == "0.0.0.0" || instance.address == "::") {
-    return fail(errc::invalid_argument, "an address must be one host's name or IP address, without a port");
+    return fail(errc::invalid_argument,
+                "an address must be a host name or an IP address, without a port, and not 0.0.0.0 or ::");
   }
   if (instance.tags.size() > tags_max || instance.meta.size() > pairs_max ||
       encoded_bytes_of(instance) > total_bytes_max) {
-    return fail(errc::invalid_argument, "an instance may have at most {} tags, {} keys of metadata and {} bytes",
+    return fail(errc::invalid_argument, "an instance may have at most {} tags, {} metadata keys and {} bytes in total",
                 tags_max, pairs_max, total_bytes_max);
   }
   for (const auto& tag : instance.tags) {
@@ -45,9 +46,9 @@ result<void> check_limits(const service_instance& instance) {
   }
   for (const auto& [key, value] : instance.meta) {
     if (key.empty() || key.size() > key_bytes_max || !is_word_with("-_", key)) {
-      return fail(errc::invalid_argument, "a key of metadata must have 1 to {} letters, digits, - or _", key_bytes_max);
+      return fail(errc::invalid_argument, "a metadata key must have 1 to {} letters, digits, - or _", key_bytes_max);
     }
-    if (auto valid = check_line("a value of metadata", value, meta_value_bytes_max); !valid) return valid;
+    if (auto valid = check_line("a metadata value", value, meta_value_bytes_max); !valid) return valid;
   }
   return {};
 }

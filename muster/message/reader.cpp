@@ -98,7 +98,8 @@ std::size_t reader::count(std::size_t item_bytes_min) noexcept {
 void reader::keep(std::size_t item_memory_bytes) noexcept {
   if (item_memory_bytes > memory_left_) {
     set_failed(
-        fmt::format("the items need more than {} bytes of memory for each byte of the message", memory_factor_max));
+        fmt::format("decoding the items would exceed the limit of {} bytes of memory for each byte of the message",
+                    memory_factor_max));
   }
   memory_left_ -= failed_ ? 0 : item_memory_bytes;
 }
@@ -122,7 +123,9 @@ reader::block::~block() {
 
 bool read_content(reader& from, void* value, void (*read)(reader& from, void* value)) noexcept {
   if (const std::uint8_t version = from.u8(); version != content_version) {
-    if (version != failed_content) from.set_failed(fmt::format("the content has the unknown version {}", version));
+    if (version != failed_content) {
+      from.set_failed(fmt::format("the message uses format version {}, which this release does not support", version));
+    }
     // Releases before 0.8.0 send no cause.
     from.set_failed(fmt::format("its sender could not encode it: {}", from.at_end() ? "unknown cause" : from.string()));
     return false;
@@ -132,7 +135,9 @@ bool read_content(reader& from, void* value, void (*read)(reader& from, void* va
   } catch (...) {
     from.set_failed_by_exception();  // a user's codec, a constructor or an allocation threw
   }
-  if (!from.at_end()) from.set_failed(fmt::format("{} bytes follow the end of the value", from.rest().size()));
+  if (!from.at_end()) {
+    from.set_failed(fmt::format("the message has {} unexpected bytes after its value", from.rest().size()));
+  }
   return !from.failed();
 }
 

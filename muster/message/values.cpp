@@ -16,7 +16,7 @@ void reject_number(reader& from, std::string_view what, std::int64_t value) {
 }
 
 std::string needs_codec(std::string_view type) {
-  return fmt::format("a value would arrive changed, so its type needs a muster::codec: {}", type);
+  return fmt::format("the default encoding would lose part of a value, so its type needs a muster::codec: {}", type);
 }
 
 }  // namespace muster::message

@@ -89,7 +89,8 @@ result<void> save_file(const std::filesystem::path& file, byte_view content) {
     }
   }
   if (::rename(temporary.c_str(), file.c_str()) != 0) {
-    return discard_and_fail(storage_failure(errno, fmt::format("cannot rename a file to '{}'", file.string())).value());
+    return discard_and_fail(
+        storage_failure(errno, fmt::format("cannot rename '{}' to '{}'", temporary.string(), file.string())).value());
   }
   return sync_directory(file.has_parent_path() ? file.parent_path() : std::filesystem::path{"."});
 }

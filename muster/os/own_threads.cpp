@@ -17,7 +17,8 @@ result<void> own_threads::admit(const runnable& owner) {
   const std::lock_guard lock{mutex_};
   states_.erase(&owner);
   return fail(errc::limit_exceeded,
-              "cannot start a thread for an actor: the process has reached the system's limit of threads");
+              "cannot start a thread for an actor: the process has reached the system's limit of threads; raise that "
+              "limit, or use actor_threads::own for fewer actors");
 }
 
 void own_threads::dismiss(const runnable& owner) {

@@ -29,11 +29,12 @@ bytes encode(const result<void>& outcome) {
 result<void> decode(byte_view encoded, std::string_view description) {
   byte_reader in{encoded};
   const bool succeeded = in.u8() == 1;
-  if (in.failed()) return fail(errc::corrupt, "{} ended without a result", description);
+  if (in.failed()) return fail(errc::corrupt, "the child process for {} exited without a result", description);
   if (succeeded) return {};
   const auto code = static_cast<errc>(in.u8());
   const std::string_view message = in.string();
-  return in.failed() ? fail(errc::corrupt, "{} ended without a result", description) : fail(code, "{}", message);
+  return in.failed() ? fail(errc::corrupt, "the child process for {} exited without a result", description)
+                     : fail(code, "{}", message);
 }
 
 bytes read_all(int fd) {
@@ -69,7 +70,7 @@ result<void> run_in_child(std::string_view description, const std::function<resu
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFSIGNALED(status)) {
-    return fail(errc::corrupt, "{} ended by signal {} ({})", description, WTERMSIG(status),
+    return fail(errc::corrupt, "the child process for {} was killed by signal {} ({})", description, WTERMSIG(status),
                 ::strsignal(WTERMSIG(status)));
   }
   return decode(encoded, description);

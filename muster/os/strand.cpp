@@ -50,7 +50,7 @@ result<void> strand::try_post(task function) {
     return fail(errc::limit_exceeded, "{} requests are already waiting for '{}', which is the limit",
                 options_.queue_max, options_.name);
   }
-  return fail(errc::unavailable, "'{}' is stopping", options_.name);
+  return fail(errc::unavailable, "the thread '{}' is stopping and accepts no new requests", options_.name);
 }
 
 bool strand::post(task function) {

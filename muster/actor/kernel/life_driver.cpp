@@ -286,8 +286,8 @@ void life_driver::report_lost_coroutines(std::size_t count) const noexcept {
                    .with("name", owner_.path())
                    .with("count", count)
                    .with("message",
-                         "the actor had to stop, so its waiting coroutines were cancelled; unless they were long "
-                         "polls, check what they awaited"));
+                         "the actor had to stop, so its waiting coroutines were cancelled; this is normal for long "
+                         "polls, but otherwise check why the awaited work did not finish"));
 }
 
 bool life_driver::may_renew() const {
