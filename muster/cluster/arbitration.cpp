@@ -62,7 +62,8 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   auto parsed = answer->value.empty() ? roster{} : parse_roster(answer->value);
   if (!parsed) {
     return set_failure(
-        "the record is not a roster of this version of Muster; check that no other program uses cluster.arbiter.key");
+        "the arbiter's record is not a roster (a list of hosts) that this version of Muster can read; check that no "
+        "other program uses cluster.arbiter.key");
   }
 
   if (std::exchange(record_, *answer) != *answer || !unchanged_since_) unchanged_since_ = now;

@@ -181,14 +181,13 @@ actor_kernel::cell& arrivals::decoder_cell() const noexcept {
 template <typename Decode>
 std::optional<delivery_failure> arrivals::run_codec(const Decode& decode) const noexcept {
   const auto report = [&](std::string_view cause) {
-    kernel_->write(
-        event{severity::error, "function_of_user_failed"}
-            .with("node", kernel_->node().name)
-            .with("doing", "reading a message")
-            .with("cause", cause)
-            .with(
-                "message",
-                "a function of the program threw an exception; the node keeps running, but the function needs a fix"));
+    kernel_->write(event{severity::error, "function_of_user_failed"}
+                       .with("node", kernel_->node().name)
+                       .with("doing", "reading a message")
+                       .with("cause", cause)
+                       .with("message",
+                             "the program's codec threw an exception while decoding a message from another node; the "
+                             "node keeps running, but the codec needs a fix"));
     actor_kernel::decoding_scope::set_failure(cause);
     return delivery_failure::undecodable;
   };

@@ -212,7 +212,8 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
 
   const std::shared_ptr<node_state> ended_node = await_ended_node(system);
   if (ended_node && (options.guest || ended_node->gateway == nullptr)) {
-    return fail(errc::invalid_argument, "a guest needs an actor system of its own, but '{}' has joined before",
+    return fail(errc::invalid_argument,
+                "a guest needs an actor system of its own, but '{}' has joined before; create a new actor system",
                 system.name());
   }
   if (ended_node && options.name != system.node().name) {

@@ -54,14 +54,13 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
 template <typename Function>
 bool node_actor::call_user_code(context& self, std::string_view activity, Function&& function) const noexcept {
   const auto report_failure = [&](std::string_view cause) {
-    self.write(
-        event{severity::error, "function_of_user_failed"}
-            .with("node", core_->self().name)
-            .with("doing", activity)
-            .with("cause", cause)
-            .with(
-                "message",
-                "a function of the program threw an exception; the node keeps running, but the function needs a fix"));
+    self.write(event{severity::error, "function_of_user_failed"}
+                   .with("node", core_->self().name)
+                   .with("doing", activity)
+                   .with("cause", cause)
+                   .with("message",
+                         "a callback that the program gave to its cluster node threw an exception; the node keeps "
+                         "running, but the callback needs a fix"));
     return false;
   };
   try {

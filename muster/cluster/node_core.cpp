@@ -214,8 +214,8 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
                          .with("offence", offence)
                          .with("why", reason)
                          .with("message",
-                               "a frame, a join or a watch between this node and a peer was rejected; check that their "
-                               "cluster names, certificates and limits match"));
+                               "traffic between this node and a peer was rejected, for the reason in the field 'why'; "
+                               "check that both nodes have matching cluster names, certificates and limits"));
 }
 
 // --- from the driver ---

@@ -37,14 +37,17 @@ std::string_view warning_of(gossip::event_kind kind) {
   using gossip::event_kind;
   switch (kind) {
     case event_kind::forgotten_self:
-      return "a peer no longer accepts this node, which must join again; if this repeats, check the network";
+      return "a peer no longer accepts this node as a member, so this node rejoins the cluster automatically; if this "
+             "repeats, check the network";
     case event_kind::forgotten_came_back:
-      return "a removed member has reappeared, and must join again; if this repeats, check the network";
+      return "a member that was removed from the cluster has reappeared, and must rejoin as a new member; if this "
+             "repeats, check the network";
     case event_kind::over_bound:
-      return "a member's registrations exceed a limit, so listings lack some; register fewer actors, or give all nodes "
-             "the same gossip::options";
+      return "a member's registrations exceed a limit, so some of its actors are missing from this node's listings; "
+             "register fewer actors, or give all nodes the same gossip::options";
     case event_kind::diverged:
-      return "the copy of a member's registrations is wrong, and is fetched again; if this repeats, report a bug";
+      return "this node's copy of a member's registrations is inconsistent, so the node is fetching them again; if "
+             "this repeats, report a bug";
     case event_kind::malformed:
       return "an invalid gossip message from a member was dropped; if this repeats, report a bug";
     case event_kind::transfer_failed:

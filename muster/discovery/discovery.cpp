@@ -13,7 +13,10 @@ void send(const any_ref& to, agent_call call) {
 }  // namespace
 
 result<void> handle::try_offer(const any_ref& owner, service_instance instance) const {
-  if (!owner || instance.port == 0) return fail(errc::invalid_argument, "an offer needs an owner and a port");
+  if (!owner || instance.port == 0) {
+    return fail(errc::invalid_argument, "the offer for the service '{}' needs an owner actor and a port other than 0",
+                instance.name);
+  }
   if (auto valid = check_limits(instance); !valid) return valid;
   send(agent_, {agent_call::verb::offer, owner, std::move(instance)});
   return {};

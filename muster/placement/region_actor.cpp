@@ -39,14 +39,18 @@ std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t rea
   if (members.phase == cluster::phase::joining) return "it has not joined a cluster, because no seed has answered";
   if (!members.why_ended.empty()) return "it had to leave the cluster: " + members.why_ended;
   if (members.phase != cluster::phase::joined) return "it has left the cluster";
-  if (members.view == cluster::view_state::gathering) return "not all members have answered it yet";
+  if (members.view == cluster::view_state::gathering) {
+    return "this node has just joined, and is still waiting for answers from other members";
+  }
   if (reachable_count < needed_count) {
-    return fmt::format("it reaches {} of the {} members that members_min and a majority of the seeds require",
-                       reachable_count, needed_count);
+    return fmt::format(
+        "it reaches {} of the {} members that it needs (members_min, or a majority of the seeds); start the missing "
+        "nodes, or check the network",
+        reachable_count, needed_count);
   }
   if (!members.serves) return "it cannot confirm that it reaches a majority of the members; see cluster.keep-majority";
   if (!update.arbiter_obstacle.empty()) return update.arbiter_obstacle;
-  return update.lease ? "" : "too few members have answered its pings lately";
+  return update.lease ? "" : "this node has no quorum, because too few members answer its pings; check the network";
 }
 
 }  // namespace
@@ -222,7 +226,8 @@ void region_actor::handle(context& self, const actor_ended& notice) {
           .with("name", setup_.name)
           .with("why", fmt::format("the singleton has failed to start here {} times in a row", failed_starts_max))
           .with("message",
-                "this node leaves the singleton to other hosts for now; see the actor_failed events for the cause"));
+                "the singleton keeps failing to start on this node, which leaves it to other hosts for now; see the "
+                "actor_failed events for the cause"));
 }
 
 void region_actor::handle(context& self, region_timer timer) {
@@ -363,13 +368,14 @@ std::string region_actor::obstacle() const {
   if (is_leaving()) return {};
   if (!has_factory_) {
     if (dispatcher_->waiting_count() == 0 || core_.has_other_hosts()) return {};
-    return "messages wait, but no member that it reaches has called host and may run the actors";
+    return "messages wait, but no reachable member can run the actors; check that a running node has called host()";
   }
   if (!obstacle_.of_node.empty() || core_.is_admitted()) return obstacle_.of_node;
   if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
     return fmt::format("it is waiting for confirmation from {}", fmt::join(awaited, ", "));
   }
-  return "it does not reach all seeds, so it waits for cluster.majority-delay";
+  return "this node does not reach all seeds, so it waits for cluster.majority-delay in case a partitioned node still "
+         "runs the actors";
 }
 
 void region_actor::warn_of_obstacle(context& self) {
@@ -383,7 +389,7 @@ void region_actor::warn_of_obstacle(context& self) {
                  .with("why", obstacle_.last_logged)
                  .with("message",
                        "this node cannot run the singleton or entities now, so their messages wait unless another node "
-                       "runs them"));
+                       "runs them; the field 'why' has the cause"));
 }
 
 bool region_actor::has_handed_over(instant now) const {

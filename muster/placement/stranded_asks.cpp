@@ -19,8 +19,11 @@ void stranded_asks::fail_dead(const cluster::member_snapshot& members, const std
   std::erase_if(by_host_, [&](const auto& entry) {
     const auto& [host, asks] = entry;
     if (members.find(host) != nullptr && !dead.contains(host)) return false;
-    const error cause{errc::unavailable,
-                      fmt::format("the node '{}', which had the request for '{}', is gone", host.name, setup.name)};
+    const error cause{
+        errc::unavailable,
+        fmt::format(
+            "the node '{}', which had the request for '{}', is gone; the request may or may not have been handled",
+            host.name, setup.name)};
     for (const std::uint64_t number : asks) {
       if (const auto ask = setup.kernel->asks().find(number)) ask->fail_with(cause);
     }

@@ -237,7 +237,7 @@ result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_nam
   if (plan.arbiter.timeout > plan.node.arbiter_lease / 3) {
     return fail(errc::invalid_argument,
                 "cluster.arbiter.timeout is {}; it must be at most a third of cluster.arbiter.lease, which is {}, so "
-                "that the lease outlasts a silent endpoint",
+                "that the node can try another endpoint of the arbiter before its lease expires",
                 to_duration_text(plan.arbiter.timeout), to_duration_text(plan.node.arbiter_lease));
   }
   if (plan.arbiter.key.empty()) plan.arbiter.key = "cluster-" + plan.node.cluster;

@@ -123,7 +123,9 @@ int node::run() {
   const auto members = cluster()->members();
   // A shutdown that has already begun keeps its own timeout.
   auto outcome = system().shutdown(system().kernel()->stop_times().total);
-  if (has_ended(*members)) outcome = fail(errc::unavailable, "the node has had to leave: {}", members->why_ended);
+  if (has_ended(*members)) {
+    outcome = fail(errc::unavailable, "the node has had to leave its cluster: {}", members->why_ended);
+  }
   if (!outcome) fmt::print(stderr, "{}: error: {}\n", parts_->program, outcome.error().message);
   return outcome ? 0 : 1;
 }

@@ -59,7 +59,7 @@ http_page live_page(const node& handle) {
   const auto members = handle.members();
   if (members->why_ended.empty() || members->will_rejoin) return {.body = "live\n"};
   return {http_page::status::unavailable,
-          fmt::format("the node has had to leave: {}\n", printable(members->why_ended))};
+          fmt::format("the node has had to leave its cluster: {}\n", printable(members->why_ended))};
 }
 
 }  // namespace

@@ -154,7 +154,9 @@ void gateway_actor::inform(const std::string& guest, const notice_content& conte
   // Send no further notice after a lost one, or the guest would mistake a partial answer for a complete one.
   const std::uint64_t visit = followers_.at(guest).visit;
   if (!relay_->is_gateway_of(guest, visit) || send_notice(guest, visit, content)) return;
-  relay_->dismiss(guest, "it has more registrations for this guest than fit into its queue (cluster.frame-bytes-max)");
+  relay_->dismiss(guest,
+                  "the registrations that this guest follows do not fit into the member's send queue; follow fewer "
+                  "keys, or raise cluster.frame-bytes-max");
 }
 
 void gateway_actor::handle_lost_notice(const actor_node& peer) {

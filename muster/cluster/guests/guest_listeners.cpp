@@ -65,13 +65,13 @@ void guest_listeners::call_user_code(std::string_view doing, const std::function
   } catch (...) {
     cause = "an exception that is not a std::exception";
   }
-  state_.kernel.lock()->write(
-      event{severity::error, "function_of_user_failed"}
-          .with("node", self().name)
-          .with("doing", doing)
-          .with("cause", cause)
-          .with("message",
-                "a function of the program threw an exception; the node keeps running, but the function needs a fix"));
+  state_.kernel.lock()->write(event{severity::error, "function_of_user_failed"}
+                                  .with("node", self().name)
+                                  .with("doing", doing)
+                                  .with("cause", cause)
+                                  .with("message",
+                                        "a callback that the program gave to its cluster node threw an exception; the "
+                                        "node keeps running, but the callback needs a fix"));
 }
 
 result<bool> guest_listeners::add(const gossip::shared_text& key, const gossip::entry& /*entry*/) {
