@@ -36,16 +36,16 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
   if (!reason || mentioned.incarnation <= highest_refused_own_incarnation_) return;
   highest_refused_own_incarnation_ = mentioned.incarnation;
   forgotten_self_ = gossip::forgotten_self{*reason, from, highest_refused_own_incarnation_};
-  events_.push_back(
-      {event_kind::forgotten_self, self_,
-       fmt::format("{} rejects {} (reason: {}): this node rejoins automatically with an incarnation above {}", from,
-                   mentioned, to_string(*reason), highest_refused_own_incarnation_)});
+  events_.push_back({event_kind::forgotten_self, self_,
+                     fmt::format("member {} rejects this node's incarnation {} (reason: {}); this node rejoins "
+                                 "automatically with an incarnation above {}",
+                                 from, mentioned, to_string(*reason), highest_refused_own_incarnation_)});
 }
 
 void replicator::state::supersede(const origin_id& older, const origin_id& newer, instant now) {
   const origin_record* const record = table_.find(older.node);
   report(event_kind::origin_superseded, older,
-         fmt::format("{} replaced {}, whose {} registrations were dropped", newer, older,
+         fmt::format("node {} replaced its earlier incarnation {}, whose {} registrations were dropped", newer, older,
                      record == nullptr ? 0 : record->stored.count),
          now);
   drop_origin(older.node);
@@ -101,7 +101,8 @@ void replicator::state::report(event_kind kind, const origin_id& origin, std::st
 
 void replicator::state::report_malformed(const origin_id& from, std::string_view text, instant now) {
   ++counters_.messages_dropped;
-  report(event_kind::malformed, from, fmt::format("{} sent {}; it was dropped", from, text), now);
+  report(event_kind::malformed, from,
+         fmt::format("member {} sent {}; this node dropped the invalid gossip", from, text), now);
 }
 
 }  // namespace muster::gossip

@@ -305,12 +305,15 @@ result<message> decode(byte_view input) {
   const std::uint8_t kind = in.u8();
   if (in.failed()) return fail(errc::corrupt, "a gossip message of {} bytes is too short", input.size());
   if (sender_version != wire_version) {
-    return fail(errc::incompatible, "a gossip message has version {}; this program speaks {}", sender_version,
-                wire_version);
+    return fail(errc::incompatible,
+                "a gossip message has protocol version {}, but this node supports only version {}; run compatible "
+                "versions of Muster on all nodes",
+                sender_version, wire_version);
   }
   message out;
   if (!get_alternative(in, kind, out, [](byte_reader& reader, auto& alternative) { get(reader, alternative); })) {
-    return fail(errc::incompatible, "a gossip message has the unknown kind {}", kind);
+    return fail(errc::incompatible,
+                "a gossip message has the unknown kind {}; its sender may run a newer version of Muster", kind);
   }
   if (in.failed() || !in.at_end()) {
     return fail(errc::corrupt, "a gossip message of kind {} and {} bytes is malformed", kind, input.size());

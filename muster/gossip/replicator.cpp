@@ -151,7 +151,7 @@ void replicator::state::forget(const origin_id& origin, instant now) {
   if (!current || *current > origin.incarnation) return;
   const origin_record* const record = table_.find(origin.node);
   report(event_kind::origin_forgotten, origin,
-         fmt::format("{} was removed, and its {} registrations were dropped", origin,
+         fmt::format("node {} was removed from the cluster, and its {} registrations were dropped", origin,
                      record == nullptr ? 0 : record->stored.count),
          now);
   drop_origin(origin.node);

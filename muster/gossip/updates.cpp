@@ -96,14 +96,16 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
       return;
     case origin_table::outcome::diverged:
       report(event_kind::diverged, origin.id,
-             fmt::format(
-                 "the registrations of {} at version {}, sent by {}, do not match its checksum: fetching them again",
-                 origin.id, origin.current.version, from),
+             fmt::format("the registrations of {} at version {}, sent by {}, do not match their checksum; this node "
+                         "fetches them again automatically",
+                         origin.id, origin.current.version, from),
              now);
       return;
     case origin_table::outcome::complete_again:
       report(event_kind::within_bounds_again, origin.id,
-             fmt::format("all {} registrations of {} have arrived", origin.stored.count, origin.id), now);
+             fmt::format("all {} registrations of {} have arrived, so this node's copy of them is complete again",
+                         origin.stored.count, origin.id),
+             now);
       return;
   }
 }

@@ -47,7 +47,8 @@ result<packet> decode_packet(byte_view input) {
   if (out.kind != body_kind::none) out.body = in.rest();
   if (auto finished = in.finish("a packet of a link"); !finished) return fail(std::move(finished).error());
   if ((flags & ~known_bits) != 0 || out.epoch == 0 || out.round == 0 || out.number < out.oldest) {
-    return fail(errc::corrupt, "a packet of a link has unknown flags or impossible numbers");
+    return fail(errc::corrupt,
+                "a packet from another node is malformed: it has unknown flags or invalid sequence numbers");
   }
   return out;
 }

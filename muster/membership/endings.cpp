@@ -99,9 +99,9 @@ void participant::protocol::handle_removed_notice(const message& message, const 
       return;
     }
   }
-  request_rejoin(
-      self_->incarnation, notice.sender.address,
-      fmt::format("'{}' at {} says that this process has been removed", message.from.name, notice.sender.address));
+  request_rejoin(self_->incarnation, notice.sender.address,
+                 fmt::format("'{}' at {} says that this process has been removed from the cluster", message.from.name,
+                             notice.sender.address));
 }
 
 void participant::protocol::request_rejoin(incarnation above, std::string_view invited_by, std::string reason) {

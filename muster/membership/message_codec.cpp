@@ -373,9 +373,12 @@ result<message> decode(byte_view input) {
   byte_reader in{input};
   const std::uint8_t version = in.u8();
   const auto message_kind = static_cast<kind>(in.u8());
-  if (in.failed()) return fail(errc::corrupt, "a membership message of {} bytes ends before its kind", input.size());
+  if (in.failed()) {
+    return fail(errc::corrupt, "a membership message of {} bytes is too short to hold a header", input.size());
+  }
   if (version != handshake_version && (version < supported_versions.min || version > supported_versions.max)) {
-    return fail(errc::incompatible, "a membership message has version {}; this program knows {} to {}", version,
+    return fail(errc::incompatible,
+                "a membership message has version {}, but this node supports only protocol versions {} to {}", version,
                 supported_versions.min, supported_versions.max);
   }
   if ((version == handshake_version) != is_handshake(message_kind)) {

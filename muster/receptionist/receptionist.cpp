@@ -104,7 +104,7 @@ void handle::find_complete(const any_key& key, duration timeout,
       [state = shared_, key, on_done = std::move(on_done)](const result<any_listing>& found) {
         if (found && found->is_complete()) return on_done(found);
         on_done(fail(found ? errc::unavailable : found.error().code,
-                     "this node does not know the actors under '{}', because {}", key.id(),
+                     "this node does not know which actors are registered under '{}', because {}", key.id(),
                      state->directory->why_incomplete()));
       });
 }
@@ -177,8 +177,8 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
                   "the receptionist is already running; give the options to its first start, or to a muster::node as "
                   "node_options::receptionist")
             .with("message",
-                  "the options have no effect, because the receptionist is already running; pass them to its first "
-                  "start"));
+                  "the receptionist's options have no effect, because it is already running; pass them to the first "
+                  "call of receptionist::start, or in node_options::receptionist"));
   }
   return started;
 }

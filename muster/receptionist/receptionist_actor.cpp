@@ -295,18 +295,21 @@ void receptionist_actor::warn_of_unnamed_type(context& self, const register_& co
                  .with("key", command.key)
                  .with("cause", "its message type has no name; see message_name.hpp")
                  .with("type", command.type->log_name)
-                 .with("message", "other nodes cannot call this service; give its message type a message_name"));
+                 .with("message",
+                       "other nodes cannot call this service, because its message type has no name; give the type a "
+                       "message_name"));
 }
 
 void receptionist_actor::refuse(context& self, const register_& command, refusal reason, std::string explanation) {
   increment(shared_->counters.refused);
   const auto log_refusal = [&] {
-    self.write(
-        event{severity::error, "registration_refused"}
-            .with("key", command.key)
-            .with("reason", to_string(reason))
-            .with("sentence", explanation)
-            .with("message", "an actor was not registered under this key; fix the cause, and register it again"));
+    self.write(event{severity::error, "registration_refused"}
+                   .with("key", command.key)
+                   .with("reason", to_string(reason))
+                   .with("sentence", explanation)
+                   .with("message",
+                         "the receptionist rejected an actor's registration under this key; fix the cause that the "
+                         "field `sentence` gives, and register the actor again"));
   };
   if (!command.reply_to) {
     log_refusal();

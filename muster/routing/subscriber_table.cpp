@@ -7,7 +7,8 @@ result<void> subscriber_table::add(const topic_id& id, const any_ref& subscriber
   if (contains(subscriber) && by_subscriber_.at(subscriber).contains(id)) return {};
   const auto reject = [&](std::string_view property_name, std::size_t limit) {
     return fail(errc::limit_exceeded,
-                "{} cannot subscribe to the topic '{}': the limit of {} is reached (cluster.receptionist.{})",
+                "{} cannot subscribe to the topic '{}': the limit of {} is reached (cluster.receptionist.{}); raise "
+                "that property or unsubscribe other actors",
                 subscriber, id.name, limit, property_name);
   };
   if (count(id) >= limits.max_subscribers_per_key) {

@@ -148,12 +148,12 @@ TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
   const auto late = nodes.actor("A", "late").ref();
   EXPECT_EQ(topic_on("A").subscribe(late).error().message,
             "/user/late cannot subscribe to the topic 'news': the limit of 1 is reached "
-            "(cluster.receptionist.max-subscribers-per-key)");
+            "(cluster.receptionist.max-subscribers-per-key); raise that property or unsubscribe other actors");
   EXPECT_TRUE(topic<text_message>(nodes.at("A"), "sports").subscribe(first.ref()));
   const topic<text_message> arts_topic{nodes.at("A"), "arts"};
   EXPECT_EQ(arts_topic.subscribe(late).error().code, errc::limit_exceeded);
   EXPECT_TRUE(arts_topic.subscribe(late).error().message.ends_with(
-      "2 is reached (cluster.receptionist.max-subscribers-total)"));
+      "2 is reached (cluster.receptionist.max-subscribers-total); raise that property or unsubscribe other actors"));
   EXPECT_TRUE(topic_on("A").subscribe(first.ref()));
   cluster.system("A").stop(first.ref());
   cluster.run(seconds{1});
