@@ -72,7 +72,8 @@ class threaded_port final : public port {
     }
     auto outcome = failover_.call(next.wanted);
     const duration retry_after = failover_.take_retry_after();
-    // A caller reads after a failed write. If that read ended the backoff, failing writes would never slow down.
+    // A successful call resets the backoff, except for a read that follows a failed write. Callers read after each
+    // failed write, so failing writes would otherwise never slow down.
     const bool is_write = next.wanted.replacement.has_value();
     const bool has_failed = !outcome && outcome.error().code != errc::conflict;
     const bool follows_failed_write = std::exchange(has_write_failed_, is_write && has_failed);
@@ -117,7 +118,7 @@ result<std::unique_ptr<port>> connect(const options& settings, any_duration leas
     if (!client) return fail(std::move(client).error());
     clients.push_back(*std::move(client));
   }
-  constexpr duration lease_max = std::chrono::years{10};  // a longer one would overflow the clock
+  constexpr duration lease_max = std::chrono::years{10};  // a longer lease would overflow the clock
   return std::make_unique<threaded_port>(*complete, std::clamp<duration>(lease, duration::zero(), lease_max),
                                          std::move(clients));
 }

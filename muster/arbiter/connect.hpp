@@ -11,8 +11,8 @@
 
 namespace muster::arbiter {
 
-/// Returns the port to a record in etcd or Kubernetes, without using the network. Fails with `invalid_argument` for a
-/// bad option or a file that it cannot use.
+/// Creates a client (a `port`) for the arbiter's record in etcd or Kubernetes, without using the network. Fails with
+/// `invalid_argument` for a bad option or a file that it cannot use.
 ///
 /// The port's own thread executes the calls in order, and runs their callbacks. A call tries each endpoint, beginning
 /// with the one that answered last, and waits `timeout` for each request. A call fails with `timed_out` if earlier

@@ -21,8 +21,8 @@ namespace json = boost::json;
 
 constexpr unsigned too_many_requests = 429;
 
-/// A rebuilt etcd counts its revisions from 1 again, and may even have the old cluster id. So a record's version
-/// includes a checksum of the value, and a write compares both revision and value.
+/// Builds the record for an etcd revision. A rebuilt etcd counts its revisions from 1 again, and may even have the old
+/// cluster id. So a record's version includes a checksum of the value, and a write compares both revision and value.
 stored_record at_revision(const std::string& revision, const std::string& value) {
   boost::crc_32_type checksum;
   checksum.process_bytes(value.data(), value.size());
@@ -44,7 +44,7 @@ class etcd_back_end final : public back_end {
     const auto revision = response->text_at("/kvs/0/mod_revision");
     const auto encoded = response->text_at("/kvs/0/value");
     const auto value = from_base64(encoded);
-    const bool is_cut = encoded.size() % 4 != 0;  // etcd always pads
+    const bool is_cut = encoded.size() % 4 != 0;  // etcd always pads base64, so another length means truncation
     if (revision.empty() || !value || is_cut) return response->failure("the record in etcd's answer is malformed");
     return at_revision(revision, *value);
   }
@@ -77,7 +77,7 @@ class etcd_back_end final : public back_end {
   };
 
   [[nodiscard]] http_request make_request(const char* target, const json::object& body) const {
-    // With this header, a member without a leader fails at once.
+    // With this header, an etcd member that has no leader rejects the request at once instead of waiting.
     http_request outgoing{"POST", target, serialize_json(body), {{"Grpc-Metadata-Hasleader", "true"}}};
     if (!token_.empty()) outgoing.headers["Authorization"] = token_;
     return outgoing;
@@ -96,7 +96,7 @@ class etcd_back_end final : public back_end {
     return response.failure("no answer from etcd's JSON gateway");
   }
 
-  /// Clears the token if it may be the cause of a failure.
+  /// Sends a request to etcd. After a failure that the login token may have caused, clears the token.
   result<json_response> post(const char* target, const json::object& body) {
     const instant sent_at = os::now();
     const auto incoming = client_.send(make_request(target, body), sent_at + settings_.timeout);
@@ -174,7 +174,7 @@ class etcd_back_end final : public back_end {
   }
 
   const options settings_;
-  const std::string key_;  ///< base64
+  const std::string key_;  ///< the record's key, encoded as base64
   http_client& client_;
   login_policy policy_;
   std::string token_;

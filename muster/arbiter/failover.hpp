@@ -14,7 +14,7 @@ class failover {
   /// `settings` come from `complete_options`. There is one client for each endpoint.
   failover(options settings, duration lease, std::vector<std::unique_ptr<http_client>> clients);
 
-  /// Fails as `connect` describes.
+  /// Executes the request. For the errors, see `connect`.
   [[nodiscard]] result<record> call(const request& wanted);
   /// The longest delay that an endpoint has asked for since this was last called, or zero.
   [[nodiscard]] duration take_retry_after();

@@ -16,7 +16,8 @@ using curl::http_request;
 using curl::http_response;
 using curl::http_tls_files;
 
-/// Fails with `invalid_argument` if it cannot use a TLS file of `settings`.
+/// Creates the HTTP client for one endpoint of the arbiter. Fails with `invalid_argument` if it cannot use a TLS file
+/// of `settings`.
 [[nodiscard]] inline result<std::unique_ptr<http_client>> make_http_client(endpoint server, const options& settings) {
   return curl::make_http_client({.server = std::move(server),
                                  .tls = {settings.ca_file, settings.cert_file, settings.key_file},

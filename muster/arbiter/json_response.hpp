@@ -35,7 +35,7 @@ class json_response {
   [[nodiscard]] bool is_outage() const noexcept {
     return status_ == 408 || status_ == 499 || (status_ >= 502 && status_ <= 504);
   }
-  /// Zero unless the header `Retry-After` has a number of seconds.
+  /// The delay in the header `Retry-After`; zero if the header is missing or is not a number of seconds.
   [[nodiscard]] duration retry_after() const noexcept { return retry_after_; }
 
   /// The value at a JSON pointer (RFC 6901), or null.

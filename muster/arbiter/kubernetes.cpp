@@ -16,7 +16,7 @@ namespace json = boost::json;
 
 constexpr std::string_view record_annotation = "muster-record";
 
-/// The NAME of the line `holder NAME ...`, or "".
+/// Returns NAME from the record's line `holder NAME ...`, or "" if there is no such line.
 std::string holder_in(const std::string& value) {
   constexpr std::string_view marker = "\nholder ";
   const auto lines = '\n' + value;
@@ -76,7 +76,8 @@ class kubernetes_back_end final : public back_end {
   duration take_retry_after() override { return std::exchange(retry_after_, {}); }
 
  private:
-  /// A 404 alone could also come from a proxy, or be about the namespace.
+  /// Whether the Lease does not exist. The status 404 alone is not enough: it could also come from a proxy, or refer to
+  /// the namespace.
   static bool is_lease_missing(const json_response& response) {
     return response.status() == 404 && response.text_at("/details/kind") == "leases";
   }

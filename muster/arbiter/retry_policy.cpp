@@ -8,7 +8,7 @@ namespace {
 constexpr duration backoff_min = std::chrono::milliseconds{500};
 // These limits keep the recovery short even with a long lease.
 constexpr duration backoff_max = std::chrono::seconds{5};
-constexpr duration short_pause_max = std::chrono::seconds{10};
+constexpr duration silence_limit_max = std::chrono::seconds{10};
 constexpr duration login_timeout_max = std::chrono::seconds{40};
 
 }  // namespace
@@ -27,22 +27,23 @@ void call_backoff::handle_failure(duration retry_after, instant now) noexcept {
   const duration requested = std::min(retry_after + jitter(retry_after / 4), lease_ * 2 / 3);
   next_call_at_ = now + std::max(backoff, requested);
   if (now < lease_end_) next_call_at_ = std::min(next_call_at_, lease_end_ - lease_ / 3);
-  // When the arbiter returns, a host has half a lease to answer a roll call, so the backoff must be shorter.
+  // Limit the backoff to a third of the lease. After an outage of the arbiter, a host has only half a lease to show
+  // that it is alive (the roll call).
   delay_ = std::min({std::max(2 * delay_, backoff_min), lease_ / 3, backoff_max});
 }
 
 login_policy::login_policy(duration lease, duration timeout) noexcept
-    : short_pause_{std::max(std::min(lease, short_pause_max), timeout)}, login_timeout_{short_pause_} {}
+    : silence_limit_{std::max(std::min(lease, silence_limit_max), timeout)}, login_timeout_{silence_limit_} {}
 
 bool login_policy::handle_no_answer(instant sent_at, instant now) noexcept {
-  if (unanswered_since_) return now - *unanswered_since_ >= short_pause_;
+  if (unanswered_since_) return now - *unanswered_since_ >= silence_limit_;
   unanswered_since_ = sent_at;
   return false;
 }
 
 void login_policy::handle_login_end(duration unanswered_for) noexcept {
   unanswered_since_.reset();
-  login_timeout_ = std::max(short_pause_, std::min(2 * unanswered_for, login_timeout_max));
+  login_timeout_ = std::max(silence_limit_, std::min(2 * unanswered_for, login_timeout_max));
 }
 
 }  // namespace muster::arbiter

@@ -16,9 +16,10 @@ class call_backoff {
  public:
   call_backoff(duration lease, std::uint64_t seed) noexcept : lease_{lease}, random_{seed} {}
 
-  /// The arbiter has answered the call that the port accepted at `called_at`.
+  /// Resets the backoff after a successful call. `called_at` is when that call was queued; the lease counts from then.
   void handle_answer(instant called_at) noexcept;
-  /// A call has failed at all endpoints. `retry_after` is the delay that the arbiter has asked for, or zero.
+  /// Delays the next call, because a call has failed at all endpoints. `retry_after` is the delay that the arbiter has
+  /// asked for, or zero.
   void handle_failure(duration retry_after, instant now) noexcept;
 
   [[nodiscard]] instant next_call_at() const noexcept { return next_call_at_; }
@@ -35,7 +36,7 @@ class call_backoff {
 /// hash, which it computes even if the client has stopped waiting.
 class login_policy {
  public:
-  /// `timeout` is that of an ordinary request.
+  /// `timeout` is the timeout of an ordinary request.
   login_policy(duration lease, duration timeout) noexcept;
 
   void handle_answer() noexcept { unanswered_since_.reset(); }
@@ -50,7 +51,7 @@ class login_policy {
 
  private:
   /// How long requests may go unanswered before the token is replaced. Also the timeout of the first login.
-  const duration short_pause_;
+  const duration silence_limit_;
   duration login_timeout_;
   std::optional<instant> unanswered_since_;
 };

@@ -87,7 +87,7 @@ result<options> complete_for_kubernetes(options settings, const pod_environment&
     return fail(errc::invalid_argument,
                 "the arbiter's key and namespace must be lower-case DNS names for kubernetes, but one is '{}'", name);
   }
-  // Plain HTTP leads to a proxy that logs in by itself, such as `kubectl proxy`.
+  // Plain HTTP needs no credentials, because it goes to a proxy that authenticates by itself, such as `kubectl proxy`.
   if (!uses_tls(settings)) return settings;
   std::error_code ignored;
   const auto own_authority = pod.account_directory + "/ca.crt";

@@ -35,7 +35,8 @@ constexpr long clock_skew_s = 3600;
 /// Because of the backdating, `notBefore` is not the time of issue. That time is in the certificate's comment
 /// extension: this prefix, followed by milliseconds since the epoch.
 constexpr std::string_view time_comment_lead = "made_ms=";
-/// This marker is a title rather than an OU, because `IceSSL.TrustOnly` requires every OU of a subject to match.
+/// Marks a machine that may not run programs. It is the subject's title rather than an OU, because `IceSSL.TrustOnly`
+/// requires every OU of a subject to match.
 constexpr std::string_view no_programs_title = "no-programs";
 
 struct key_pair {
@@ -92,7 +93,7 @@ std::int64_t time_made_ms(const X509& certificate) {
   return made_ms >= begin_ms && made_ms <= begin_ms + (clock_skew_s + 1) * 1000 ? made_ms : begin_ms;
 }
 
-/// Without an issuer, the certificate signs itself.
+/// Creates a key and its certificate. If `issuer` is null, the certificate is self-signed.
 result<key_pair> make_key_pair(const certificate_content& content, const key_pair* issuer) {
   key_pair made{owned_certificate{X509_new()}, owned_key{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")}};
   auto failure = fail(errc::unavailable, "OpenSSL cannot make a certificate");
@@ -140,7 +141,8 @@ result<void> write_pem_certificate(const std::filesystem::path& file, const X509
   return write_pem(file, public_file_mode, [&](BIO* out) { return PEM_write_bio_X509(out, &certificate); });
 }
 
-/// A key without its certificate is of no use, and would block the next attempt. So a failure removes it.
+/// Writes a key and its certificate. If the certificate cannot be written, removes the key, because it would block the
+/// next attempt.
 result<void> write_key_pair(const key_pair& pair, const std::filesystem::path& folder,
                             std::string_view certificate_name, std::string_view key_name) {
   auto written = write_pem(folder / key_name, secret_file_mode, [&](BIO* out) {
@@ -190,7 +192,7 @@ bool is_plain_host_name(std::string_view name) {
          name.front() != '.' && name.front() != '-' && name.find("..") == std::string_view::npos;
 }
 
-/// One entry of `subjectAltName`.
+/// Formats a host as an entry of `subjectAltName`.
 result<std::string> alternative_name_of(const std::string& host) {
   if (const auto address = config::parse_ip_address(host); address && host != "localhost") {
     return "IP:" + config::to_text(*address);
@@ -242,7 +244,7 @@ trust::credential credential_of(const X509& certificate) {
   const auto has = [&](int attribute, std::string_view value) {
     return std::ranges::count(subject_values(certificate, attribute), value) != 0;
   };
-  // A peer takes the first CN of the RFC 2253 form, which lists the attributes in reverse.
+  // Use the last CN, as peers do: they take the first CN of the RFC 2253 form, which lists the attributes in reverse.
   const auto names = subject_values(certificate, NID_commonName);
   return {.name = names.empty() ? "" : names.back(),
           .is_server = has(NID_organizationalUnitName, to_string(machine_role::server)),

@@ -46,7 +46,7 @@ struct machine_identity {
 
 struct certificate_order {
   machine_identity identity;
-  std::vector<std::string> hosts{};  ///< addresses and DNS names, beside loopback and the machine's name
+  std::vector<std::string> hosts{};  ///< addresses and DNS names, in addition to loopback and the machine's name
   std::filesystem::path authority_folder{};
   std::filesystem::path folder{};
   std::chrono::days lifetime{};  ///< shortened if the CA's certificate expires earlier
@@ -54,7 +54,7 @@ struct certificate_order {
 
 struct issued_certificate {
   std::vector<std::string> hosts;
-  std::string last_day;  ///< such as 2031-01-31, in UTC
+  std::string last_day;  ///< the day on which the certificate expires, in UTC, such as 2031-01-31
 };
 
 /// Writes a machine's key and certificate, and the CA's certificate, to `order.folder`. Creates that directory if

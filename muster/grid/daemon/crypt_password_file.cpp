@@ -26,7 +26,7 @@ std::vector<std::string_view> split_at_blanks(std::string_view line) {
   return words;
 }
 
-/// The duration of the comparison does not reveal where the texts differ.
+/// Compares two texts in constant time, so that the duration does not reveal where they differ.
 bool constant_time_equal(std::string_view a, std::string_view b) {
   unsigned difference = a.size() == b.size() ? 0U : 1U;
   for (std::size_t i = 0; i < a.size() && i < b.size(); ++i) {
@@ -97,7 +97,7 @@ const std::string& crypt_password_file::hash_to_compare(std::string_view user) c
 bool crypt_password_file::accepts(std::string_view user, std::string_view password) const {
   const std::string& hash = hash_to_compare(user);
   const bool is_decoy = &hash == &decoy_hash_;
-  // crypt works on C strings, so it would ignore everything after a zero byte.
+  // Reject a password with a zero byte, because crypt would ignore everything after that byte.
   if (password.find('\0') != std::string_view::npos) return false;
   const auto scratch = std::make_unique<crypt_data>();
   const char* computed = ::crypt_r(std::string{password}.c_str(), hash.c_str(), scratch.get());

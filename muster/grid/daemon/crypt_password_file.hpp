@@ -23,8 +23,8 @@ class crypt_password_file {
   [[nodiscard]] static result<crypt_password_file> load(const std::filesystem::path& file);
   [[nodiscard]] static result<crypt_password_file> parse(std::string_view text, std::string_view file_name);
 
-  /// Hashes the password, even for an unknown user. Hashing is slow on purpose (milliseconds to a second).
-  /// Never call this on a thread that serves requests; see `crypt_password_worker`.
+  /// Whether the password is correct. The password is hashed even for an unknown user. Hashing is slow on purpose
+  /// (milliseconds to a second). Never call this on a thread that serves requests; see `crypt_password_worker`.
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
   /// The hash against which `accepts` checks a password. An unknown or locked user gets a decoy: the file's first hash.

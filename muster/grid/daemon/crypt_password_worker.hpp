@@ -28,7 +28,7 @@ class crypt_password_worker {
   crypt_password_worker& operator=(const crypt_password_worker&) = delete;
   ~crypt_password_worker();
 
-  /// May be called from any thread. Does not block.
+  /// Queues a password check, without blocking. May be called from any thread.
   void check(std::string user, std::string password, answer done);
 
  private:

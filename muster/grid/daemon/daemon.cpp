@@ -27,7 +27,7 @@ void print_error(const std::string& program, const std::string& message) {
 
 void send_status(const file_descriptor& to_command, char status, const std::string& note = {}) {
   const std::string message = status + note;
-  // Ignore a failed write: the command that started the daemon may have ended already.
+  // Ignore a failed write: the command that started the daemon may have exited already.
   (void)!::write(to_command.get(), message.data(), message.size());
 }
 
@@ -36,7 +36,7 @@ struct startup {
   const daemon_options& options;
   file_descriptor to_command;
 
-  /// Ends the daemon. The message appears on the command's standard error, which the daemon still shares.
+  /// Prints `message` and exits. The daemon still shares the standard error of the command that started it.
   [[noreturn]] void abort(const std::string& message) const {
     print_error(options.program, message);
     send_status(to_command, failed_byte);

@@ -15,7 +15,8 @@ struct daemon_options {
   bool keeps_directory{};          ///< --nochdir: do not change to the directory /
   bool redirects_output{};         ///< the caller will redirect standard output to a file
   bool redirects_error{};
-  /// True after a reload (`own_program::is_successor`). No command waits, and the pid file already names this process.
+  /// True after a reload (`own_program::is_successor`). No foreground process is waiting, and the pid file already
+  /// names this process.
   bool is_daemon_already{};
 };
 
@@ -58,7 +59,7 @@ class daemon_link {
 /// opened.
 ///
 /// On success, returns only in the daemon. The calling process waits: it exits with status 0 when the daemon is ready,
-/// or with status 1 if the daemon ends before that. Errors in a forked process are printed, not returned.
+/// or with status 1 if the daemon exits before that. Errors in a forked process are printed, not returned.
 [[nodiscard]] result<daemon_link> daemonise(const daemon_options& options);
 
 /// Appends standard output and error to these files (properties Ice.StdOut, Ice.StdErr). An empty name is ignored.

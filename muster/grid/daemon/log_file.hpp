@@ -13,19 +13,19 @@ namespace muster::os {
 /// `name-YYYYMMDD-HHMMSS[-N].log`. Not thread-safe.
 class log_file {
  public:
-  /// 0 means no limit.
+  /// The limits for the file's size and for the number of archives. 0 means no limit.
   struct limits {
     std::uint64_t bytes_max{};
     std::size_t archives_max{};
   };
 
-  /// Fails with `unavailable` and the system's error message.
+  /// Opens the file for appending. Fails with `unavailable` and the system's error message.
   [[nodiscard]] static result<log_file> open(const std::filesystem::path& path, limits bounds);
 
   /// Archives the file if it is not empty and has no room for a line of this size. If archiving fails, `append`
   /// keeps writing to the old file.
   [[nodiscard]] result<void> make_room(std::size_t line_bytes);
-  /// A line that cannot be written is lost.
+  /// Appends a line. Write errors are ignored, so the line may be lost.
   void append(std::string_view line);
 
  private:

@@ -14,7 +14,8 @@
 namespace muster::os {
 namespace {
 
-/// Some file systems lack `RENAME_NOREPLACE`, and others lack hard links.
+/// Gives the file `from` the name `to`, unless that name exists. Tries `RENAME_NOREPLACE` and then a hard link, because
+/// some file systems support only one of them.
 bool publish_without_replacing(const char* from, const char* to) {
   if (::renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0) return true;
   return errno == EINVAL && ::link(from, to) == 0;

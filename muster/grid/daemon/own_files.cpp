@@ -22,7 +22,7 @@ std::vector<int> own_file_descriptors() {
 }
 
 std::uint16_t local_port_of(int socket) {
-  sockaddr_in6 address{};  // also has room for a `sockaddr_in`, whose port is at the same place
+  sockaddr_in6 address{};  // also fits a `sockaddr_in`, whose port is at the same offset
   socklen_t size = sizeof address;
   ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size);
   return address.sin6_family == AF_INET || address.sin6_family == AF_INET6 ? ntohs(address.sin6_port) : 0;

@@ -134,7 +134,7 @@ result<std::string> own_program::ask(question asked, bool has_unusable_certifica
 }
 
 error own_program::replace(passed_sockets sockets) const {
-  // Ice does not set close-on-exec on its sockets.
+  // Set close-on-exec on all file descriptors, because Ice does not set it on its sockets.
   for (const int fd : own_file_descriptors()) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
   // The new program starts with the original limit of open files. Move the sockets to higher descriptors, so that the
   // low ones are free for it.

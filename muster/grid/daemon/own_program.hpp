@@ -18,15 +18,16 @@ namespace muster::os {
 /// arguments, environment and working directory with which the process was started.
 class own_program {
  public:
-  /// Call it before the process starts a thread, or changes its directory or its limits.
+  /// Construct this object before the process starts a thread, or changes its directory or its limits.
   own_program();
 
-  /// Whether `replace` has started this program.
+  /// Whether this program was started by a reload (`replace`).
   [[nodiscard]] bool is_successor() const noexcept { return is_successor_; }
   /// Whether this is a *trial run*, which `ask` starts to check the configuration before a reload. Call it before the
   /// constructor.
   [[nodiscard]] static bool is_on_trial();
-  /// Whether `replace` or `ask` has started this program. Call it before the constructor.
+  /// Whether this program was started by a reload (`replace`) or as a trial run (`ask`). Call it before the
+  /// constructor.
   [[nodiscard]] static bool has_predecessor();
 
   /// In a trial run: the TCP ports on which the parent listens. Unset if the parent is release 0.4.0.
@@ -40,7 +41,7 @@ class own_program {
     configuration,  ///< the child gets this process's arguments, and only checks whether it could start
   };
   /// Runs the installed program, and returns the last line of its standard output and error. Fails if it cannot be
-  /// executed, or has not ended after 20 s.
+  /// executed, or has not exited after 20 s.
   [[nodiscard]] result<std::string> ask(question asked, bool has_unusable_certificate = false) const;
   /// Replaces this program with the installed one, and returns only on failure. The process keeps its id, its children,
   /// its standard streams and its blocked signals.
@@ -48,7 +49,7 @@ class own_program {
 
  private:
   std::filesystem::path directory_;
-  std::filesystem::path path_;  ///< links are not resolved, because an upgrade may change one
+  std::filesystem::path path_;  ///< the binary's path; symlinks are not resolved, because an upgrade may change them
   std::vector<std::string> arguments_;
   std::vector<std::string> variables_;
   rlimit open_files_{};

@@ -13,7 +13,7 @@ namespace muster::os {
 namespace {
 
 struct socket_facts {
-  sockaddr_in6 address{};  ///< also has room for a `sockaddr_in`, whose port is at the same place
+  sockaddr_in6 address{};  ///< also fits a `sockaddr_in`, whose port is at the same offset
   socklen_t address_bytes{sizeof address};
   int type{0};
   int listens{0};

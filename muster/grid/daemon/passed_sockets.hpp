@@ -19,8 +19,8 @@ class passed_sockets {
   [[nodiscard]] static passed_sockets find();
 
   void add(file_descriptor socket) { sockets_.push_back(std::move(socket)); }
-  /// Takes the listening or datagram socket that is bound to this address. If there is none, it closes those with the
-  /// same type and port, so that the caller can bind a new one.
+  /// Takes the listening or datagram socket that is bound to this address. If there is none, it closes the sockets with
+  /// the same type and port, so that the caller can bind a new one.
   [[nodiscard]] file_descriptor take_bound(int type, const sockaddr* address, std::size_t address_bytes);
   /// Takes the connections that were accepted at this port.
   [[nodiscard]] std::vector<file_descriptor> take_connections(std::uint16_t port);

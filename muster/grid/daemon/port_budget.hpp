@@ -27,9 +27,9 @@ class full_port_log {
   instant next_line_at_{};
 };
 
-/// Limits the memory that all unfinished requests of one port may take together. Beyond the limit, the connection that
-/// holds most loses its request. So callers that hang cannot lock out those with small requests. One thread may use the
-/// budget and its shares at a time.
+/// Limits the memory that all unfinished requests of one port may take together. Beyond the limit, the largest request
+/// is dropped, so that stalled clients cannot lock out clients with small requests. One thread may use the budget and
+/// its shares at a time.
 class port_budget {
  public:
   static constexpr std::size_t usual_bytes_max = std::size_t{128} << 20U;
@@ -37,7 +37,8 @@ class port_budget {
   /// The part of the budget that one connection holds.
   class share {
    public:
-    /// `evict` must drop the request and free its memory. It must not destroy a share.
+    /// The budget calls `evict` when it is exceeded. `evict` must drop the connection's request and free its memory. It
+    /// must not destroy a share.
     share(std::shared_ptr<port_budget> budget, std::function<void()> evict);
     share(const share&) = delete;
     share& operator=(const share&) = delete;

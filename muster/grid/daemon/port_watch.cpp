@@ -41,9 +41,9 @@ struct port_watch::connection {
 
   port_budget::share share;
   bool is_seen{true};
-  std::uint64_t bytes_read{0};      ///< at the last poll
-  std::uint64_t bytes_sent{0};      ///< at the last poll
-  std::uint64_t bytes_answered{0};  ///< `bytes_read` at the poll before the last reply
+  std::uint64_t bytes_read{0};      ///< the total that was read from the socket, as of the last poll
+  std::uint64_t bytes_sent{0};      ///< the total that the peer has acknowledged, as of the last poll
+  std::uint64_t bytes_answered{0};  ///< the part of `bytes_read` that was followed by a reply
 };
 
 port_watch::port_watch(event_log& log) : log_{log} {

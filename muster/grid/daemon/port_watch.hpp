@@ -12,8 +12,8 @@ namespace muster::os {
 
 /// Enforces a `port_budget` on the ports that Ice serves. Ice limits the size of one request, but neither the number of
 /// connections nor their total memory, and it does not expose them. So this class polls the kernel's counters for the
-/// process's sockets twice a second. All bytes that a connection has received since the poll before its last reply
-/// count as unfinished requests. Thread-safe.
+/// process's sockets twice a second. Received bytes count as unfinished requests until a later poll shows that the
+/// connection has sent a reply. Thread-safe.
 class port_watch {
  public:
   explicit port_watch(event_log& log);

@@ -47,7 +47,7 @@ struct revocation_gate::state {
     return true;
   }
 
-  /// The caller holds the mutex.
+  /// Returns whether the peer's certificate is revoked, and logs a warning if so. The caller holds the mutex.
   [[nodiscard]] bool refuses(const connection& peer) {
     if (!is_revoked(revoked, peer.certificate)) return false;
     if (is_line_due(peer.certificate.name)) {
@@ -64,7 +64,8 @@ struct revocation_gate::state {
   event_log& log;
   std::mutex mutex{};
   trust::revocations revoked{};
-  /// Ice frees a connection's `SSL` before it closes the socket, so each of these sockets is open.
+  /// The established connections. Ice frees a connection's `SSL` before it closes the socket, so each of these sockets
+  /// is open.
   std::map<const SSL*, connection> connections{};
   std::map<std::string, instant> next_line_at{};
   instant refused_until{};
@@ -96,7 +97,8 @@ const gate_pointer& gate_of(const SSL& connection) {
   return *static_cast<gate_pointer*>(SSL_CTX_get_ex_data(SSL_get_SSL_CTX(&connection), gate_index_of_context()));
 }
 
-/// Refusing here sends the peer the alert "certificate revoked".
+/// OpenSSL's verification callback, which also rejects revoked certificates. The peer then gets the TLS alert
+/// "certificate revoked".
 int verify_unless_revoked(X509_STORE_CTX* chain, void* /*argument*/) {
   if (X509_verify_cert(chain) <= 0) return 0;
   const auto* connection = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));

@@ -13,8 +13,8 @@ namespace muster::os {
 /// needs no check at any port or operation. Any thread may call it. The context may outlive the gate.
 class revocation_gate {
  public:
-  /// Call it before the context has a connection. `log` must outlive the context. Without a context, the gate does
-  /// nothing.
+  /// Installs the gate in `context`, which must not have any connections yet. `log` must outlive the context. Without a
+  /// context, the gate does nothing.
   revocation_gate(ssl_ctx_st* context, event_log& log);
 
   /// Replaces the list of revocations. Once this returns, connections with a revoked certificate can send nothing more,

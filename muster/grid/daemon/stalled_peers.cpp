@@ -27,7 +27,8 @@ stalled_peers::stalled_peers() {
 }
 
 void stalled_peers::break_connections() {
-  // Ice gives no access to its sockets, and its timeout for closing does not apply to a write that has begun.
+  // Scan all file descriptors, because Ice gives no access to its sockets. Ice's own close timeout does not apply to a
+  // write that has begun.
   for (const int fd : own_file_descriptors()) {
     if (has_unacknowledged_bytes(fd)) ::shutdown(fd, SHUT_RDWR);
   }

@@ -18,7 +18,7 @@ namespace muster::replication {
 /// The operator's settings for one replica, and the limits of the protocol.
 struct options {
   std::string name;                      ///< unique among the replicas; not empty
-  replication::role role{role::master};  ///< at the start, unless the database has an `appointment`
+  replication::role role{role::master};  ///< the role at startup, unless the database has an `appointment`
   bytes endpoints;                       ///< how others reach this replica, encoded by the registry
   /// Turns encoded endpoints into text for log messages. A replica's name alone is ambiguous there, because an old
   /// master and its successor have the same name. If this function is not set, the messages omit the endpoints.
@@ -28,8 +28,9 @@ struct options {
   bool force{false};
   /// --initdb-from-replica: before anything else, replace the database with a copy from the replica of this name.
   std::optional<std::string> initdb_from_replica;
-  /// The replica name that configures a master, if there is such a name. In `initdb_from_replica` it means the current
-  /// master. A replica with this name starts as a slave if a replica with another name has replaced it.
+  /// The special replica name that makes a replica the master by configuration; empty if there is none. In
+  /// `initdb_from_replica` it means the current master. A replica with this name starts as a slave if a replica with
+  /// another name has replaced it.
   std::string master_name{};
   /// If set, `role` applies only while the database is empty. Afterwards the replica starts in its last role.
   bool keeps_role{false};
@@ -38,29 +39,31 @@ struct options {
   bool read_only{false};
   /// The master accepts changes only while at least this many slaves are *active* (caught up).
   std::size_t active_slaves_min{0};
-  /// An arbiter decides who is master. The replica then starts as a slave, whatever its `role`.
+  /// Whether an arbiter (etcd or Kubernetes) decides who is master. If so, the replica starts as a slave, whatever its
+  /// `role`.
   bool has_arbiter{false};
-  /// An empty replica creates a grid only after an answer from each of these endpoints. If there are any,
-  /// `replica::handle_locators` replaces them with their addresses.
+  /// The configured endpoints of the grid's replicas. An empty replica creates a grid only after each of them has
+  /// answered. If the list is not empty, `replica::handle_locators` supplies the resolved addresses to use instead.
   std::vector<std::string> locators{};
   /// Text to append when a message advises deleting the arbiter's record, such as " with `etcdctl del /muster/grid`".
   std::string record_removal{};
   /// Returns whether a replica's encoded endpoints report a nearly full disk. Optional, and used only with an arbiter.
   std::function<bool(byte_view endpoints)> is_short_of_room;
-  /// Returns whether a replica's encoded endpoints report a release without the message `rejoin`. Optional.
+  /// Returns whether a replica's encoded endpoints show that its release is too old for the `rejoin` message. Optional.
   std::function<bool(byte_view endpoints)> cannot_rejoin{};
   version_range versions{supported_versions};
-  /// Without an arbiter: while this replica is empty, it waits for a master or for `replica::handle_bootstrap`.
+  /// If set, an empty replica waits for a master or for `replica::handle_bootstrap`. Used only without an arbiter.
   bool can_bootstrap{false};
 
   // Time limits and intervals.
 
-  /// A slave takes over when the arbiter's record has not changed for this long. The master renews it five times as
-  /// often.
+  /// A slave takes over when the arbiter's record has not changed for this long. The master renews the record five
+  /// times within this timeout.
   duration takeover_timeout{std::chrono::seconds{5}};
   /// The timeout for each step of a switchover: until the successor has all changes, and until it serves.
   duration handover_timeout{std::chrono::seconds{10}};
-  /// A master whose disk is full hands over at most once in this time, because all disks may be full.
+  /// The minimum time between two switchovers that are caused by a full disk. Without it, the master role would keep
+  /// moving if all disks are full.
   duration full_disk_handover_interval{std::chrono::minutes{10}};
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
@@ -80,7 +83,8 @@ struct options {
   /// When a slave has almost caught up, the master delays its answers to callers, so that the slave can fetch the last
   /// changes and become active. If the slave takes longer than this, the master stops waiting for it.
   duration join_timeout{std::chrono::milliseconds{500}};
-  /// After a slave has exceeded `join_timeout`, this much time passes before the master waits for it in that way again.
+  /// After a slave has exceeded `join_timeout`, the master does not delay its answers for that slave again for this
+  /// long.
   duration join_retry_delay{std::chrono::seconds{30}};
   /// How long the master waits for the acknowledgement of one message while a slave catches up.
   duration catch_up_timeout{std::chrono::seconds{30}};
@@ -94,9 +98,8 @@ struct options {
   duration retry_delay_max{std::chrono::seconds{5}};
   /// How often a master announces itself to other replicas and looks for other masters.
   duration announce_interval{std::chrono::seconds{10}};
-  /// A replica records up to which change callers may have been answered (`history::acknowledged`), and up to which
-  /// change another replica has a copy (`history::replicated`). It usually stores these two numbers with the next
-  /// commit. If no commit comes within this delay, it stores them on their own.
+  /// How long to wait for a commit before storing `history::acknowledged` and `history::replicated` in a write of their
+  /// own. Usually these two serials are stored with the next commit.
   duration idle_flush_delay{std::chrono::seconds{1}};
 
   /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged

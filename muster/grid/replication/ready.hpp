@@ -34,10 +34,11 @@ struct outgoing {
 struct completion {
   ticket id;
   /// The serial (sequence number) of the change; for a barrier, that of the last change before it. Errors:
-  /// - the error of `state_machine::stage_proposal`: nothing has changed, and the reason lies in acknowledged changes;
+  /// - the error of `state_machine::stage_proposal`: nothing has changed, and the rejection depends only on
+  ///   acknowledged changes;
   /// - `not_master`, `unavailable` (too few active slaves), `limit_exceeded`, `storage_full`: nothing has changed;
   /// - `outcome_unknown`: this master has committed the change, but has stepped down since, or too few slaves have it;
-  /// - `io_error`: the storage failed, and the change may or may not be stored. The process ends.
+  /// - `io_error`: the storage failed, and the change may or may not be stored. The process exits.
   result<serial> outcome;
 };
 
@@ -53,17 +54,18 @@ struct discover {
 struct save_tail {
   std::string suggested_name;  ///< a file name of letters, digits, '-' and '.'
   bytes content;               ///< encoded as in diverged_tail.hpp
-  /// Callers may have been told that these changes succeeded, and no operator has asked to replace them.
+  /// Whether an operator must review these changes: callers may have been told that they succeeded, and no operator has
+  /// asked to discard them.
   bool needs_decision{false};
 };
 
 enum class event_kind : std::uint8_t {
-  // On a starting replica and on a master:
+  // Events of a starting replica or a master:
   master_serving,      ///< this replica serves as master
   term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
   startup_unanswered,  ///< a known replica did not answer the starting master's `describe`
   start_forced,        ///< the master starts only because of --force; `event::message` says what was overridden
-  start_refused,       ///< the process must end; the message says why and what to do
+  start_refused,       ///< the process must exit; the message says why and what to do
   stepped_down,        ///< this master accepts no more changes
   other_master_seen,   ///< this master has met a master of another database, or is read-only and has met any master
   slave_opened,        ///< a slave has a session; the message says how it catches up
@@ -71,7 +73,7 @@ enum class event_kind : std::uint8_t {
   slave_dropped,       ///< the session of a slave has ended; `reason` is set unless its connection broke
   snapshot_sent,       ///< another replica has received a whole snapshot; the message gives its serial
   slave_refused,       ///< this replica has refused a slave's request for a session
-  // On a slave:
+  // Events of a slave:
   no_master,           ///< no master answers; the slave serves its own copy, if it has one
   master_found,        ///< the slave has a session with a master
   slave_caught_up,     ///< the slave is active
@@ -82,14 +84,14 @@ enum class event_kind : std::uint8_t {
   apply_failed,        ///< the slave cannot apply a change or a snapshot, and starts to catch up again
   tail_saved,          ///< a diverged tail was saved; the message names the file
   tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written
-  // On both:
+  // Events of both masters and slaves:
   became_slave,     ///< this replica has handed over, or has found that it may not be master
   data_differs,     ///< see `divergence_reports`
   storage_refused,  ///< a commit failed and changed nothing
-  storage_failed,   ///< the process must end
-  // With an arbiter:
+  storage_failed,   ///< the store has failed, so the process must exit
+  // Events that occur only with an arbiter:
   took_over,         ///< this replica has become the master; the message gives the reason
-  record_changed,    ///< the arbiter lists other replicas, or takeover is paused or resumed
+  record_changed,    ///< the arbiter's list of replicas has changed, or automatic failover was paused or resumed
   takeover_trouble,  ///< the arbiter fails, or an operator must decide
 };
 
@@ -113,14 +115,16 @@ struct ready {
   std::vector<event> events;
   /// The replicas that serve now, if the list has changed. The registry passes their endpoints on to clients.
   std::shared_ptr<const replica_set> replicas;
-  /// Call `handle_discovery_complete` once each replica has answered or is unreachable. Otherwise this replica
-  /// waits for more answers until a timeout.
+  /// A search for replicas to start. Call `handle_discovery_complete` once each replica has answered or is unreachable.
+  /// Otherwise this replica waits for more answers until a timeout.
   std::optional<discover> discovery;
-  /// Pass the answer to `handle_arbiter_answer`. The next call comes only after that.
+  /// A request to send to the arbiter. Pass the answer to `handle_arbiter_answer`; no further request comes before
+  /// that.
   std::optional<arbiter::request> arbiter_call;
   /// Write this file, and pass the outcome to `handle_tail_saved`. The next `tail` comes only after that.
   std::optional<save_tail> tail;
-  /// Make a backup of the whole database, and pass its directory to `handle_tail_saved`. It never comes with a `tail`.
+  /// If set, back up the whole database and pass the backup's directory to `handle_tail_saved`. Never set together with
+  /// `tail`.
   bool saves_database{false};
   /// Commit this to the store, and pass the outcome to `handle_committed`. The next `persist` comes only after that.
   std::optional<commit> persist;

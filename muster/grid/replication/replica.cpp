@@ -44,15 +44,16 @@ class replica::state {
   state(options options, durable_meta meta, change_log log, state_machine& replicated, prng& random)
       : shared{std::move(options), std::move(meta), std::move(log), replicated, random} {}
 
-  /// Runs after each input, until nothing is left to do.
+  /// Advances the commands and the current state until nothing is left to do. Runs after each input.
   void advance(instant now) {
-    // This runs first. Otherwise the state's own calls would keep a slow arbiter busy forever.
+    // The pause command goes first. Otherwise the current state's calls would keep a slow arbiter busy, and starve it.
     pause.advance(now);
     shared.operation.expire(now);
     machine.settle(now);
     do {
       if (machine.is_halted()) return interrupt_commands();
-      // This runs before the state advances, because the state may begin another write and would then not be idle.
+      // Check for a rejoin before the state advances, because the state may begin another write and would then not be
+      // idle.
       if (const auto source = rejoins.advance(machine.is_idle(), now)) {
         begin_copy(to::copying::purpose::rejoin, *source, "rejoins the grid", now);
       }
@@ -63,7 +64,8 @@ class replica::state {
     if (now >= flush_due()) flush();
   }
 
-  /// Returns false if the replica has halted, and so ignores the input.
+  /// Detects whether the process was suspended before this input. Returns false if the replica has halted, and so
+  /// ignores the input.
   ///
   /// A master that knows other replicas asks for a tick at least twice per `master_silence_timeout`. So if that whole
   /// timeout passes without any input, this thread was paused, blocked or starved. Another master may have taken over
@@ -77,8 +79,9 @@ class replica::state {
     return !machine.is_halted();
   }
 
-  /// A pause or resume can wait in the socket of a suspended master while its operator gives up, and sends the opposite
-  /// command to the next master. Any replica may write that flag, so the old command would then undo the new one.
+  /// Rejects a command to pause or resume failover that may have waited in a socket while this master was suspended.
+  /// The operator may since have sent the opposite command to the next master. Any replica may write the pause flag, so
+  /// the old command would undo the new one.
   [[nodiscard]] result<void> check_not_from_backlog(instant now) const {
     if (now >= backlog_ends_at || !shared.options.has_arbiter) return {};
     return fail(errc::unavailable, "replica '{}' was suspended, so this command may be outdated; run it again",
@@ -92,7 +95,7 @@ class replica::state {
     advance(now);
   }
 
-  /// Returns the leader if it takes changes. Otherwise it answers the caller, and returns null.
+  /// Returns the leader if it accepts changes. Otherwise completes the ticket `id` with an error, and returns null.
   leader* admit_change(ticket id, instant now) {
     begin_input(now);
     auto* const master = machine.in<leading>();
@@ -114,7 +117,7 @@ class replica::state {
     if (can_restore_from(shared, received.from) && !current_master()) resync({from, received.from}, now);
   }
   void dispatch(peer_id from, const open& received, instant now) {
-    observe(received.from, now);  // first, so that a master which this message deposes grants no session
+    observe(received.from, now);  // comes first, so that a master deposed by this message grants no session
     shipper.handle_open(from, received, now);
   }
   void dispatch(peer_id from, const appended& received, instant now) { shipper.handle_appended(from, received, now); }
@@ -154,7 +157,8 @@ class replica::state {
     return may_flush ? shared.journal.flush_due() : instant_never;
   }
 
-  /// When the report of a full disk expires. Only a successful change would clear it otherwise, and none may come.
+  /// When the report of a full disk expires. Without an expiry, the report would stay until the next successful change,
+  /// which may never come.
   [[nodiscard]] instant storage_refusal_end() const noexcept {
     return shared.storage_refusal ? shared.storage_refusal->at + std::chrono::minutes{1} : instant_never;
   }
@@ -168,7 +172,7 @@ class replica::state {
   [[nodiscard]] std::optional<replica_info> current_master() {
     return own_follower() != nullptr ? own_follower()->current_master() : std::nullopt;
   }
-  /// This master knows other replicas, one of which could be promoted.
+  /// Whether this master knows other replicas, one of which could be promoted.
   [[nodiscard]] bool is_replaceable_master() noexcept {
     return own_leader() != nullptr && !shared.journal.meta().known_replicas.empty();
   }
@@ -195,11 +199,13 @@ class replica::state {
   divergence_reports divergences{shared};
   redirect_target redirect{shared};
   instant last_input_time{};
-  instant backlog_ends_at{instant::min()};  ///< until then, a request may have arrived while this master was suspended
-  bool awaits_bootstrap{false};             ///< see `replica::awaits_founding`
+  /// Requests before this time may have arrived while this master was suspended.
+  instant backlog_ends_at{instant::min()};
+  bool awaits_bootstrap{false};  ///< see `replica::awaits_founding`
 
  private:
-  /// Begins a resync unless the replica is busy. The message that triggers it is repeated within seconds.
+  /// Begins a resync, which replaces the database with a copy from `source`. A busy replica skips it, because the
+  /// message that triggers it is repeated within seconds.
   void resync(const described_peer& source, instant now) {
     if (!shared.operation.is_free() || !machine.is_idle() || shared.phase() == phase::stepped_down) return;
     begin_copy(to::copying::purpose::resync, source, fmt::format("returns to the grid of '{}'", source.replica.name),
@@ -436,7 +442,7 @@ const durable_meta& replica::meta() const noexcept { return state_->shared.journ
 
 bool replica::has_database() const noexcept { return history().has_database(); }
 bool replica::is_catching_up_after_start() const noexcept {
-  if (state_->machine.is_halted()) return own_role() == role::slave;  // it must not begin to serve on its way out
+  if (state_->machine.is_halted()) return own_role() == role::slave;  // a slave must not begin to serve during shutdown
   return state_->own_follower() != nullptr && state_->own_follower()->is_catching_up_after_start();
 }
 bool replica::accepts_changes() const noexcept {

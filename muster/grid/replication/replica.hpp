@@ -65,18 +65,18 @@ class replica {
   /// change is lost if a slave becomes master.
   void handle_barrier(ticket id, instant now);
 
-  // An operator's commands. One that conflicts with a running one fails with `conflict`; see states/commands.hpp.
+  // Operator commands. A command that conflicts with a running command fails with `conflict`; see states/commands.hpp.
 
   /// Makes `successor` the master, and completes once it serves. A master hands over to that active slave. A slave
   /// without a master promotes only itself, after the checks of a start; for `force`, see `options::force`.
   void handle_promotion(ticket id, const std::string& successor, bool force, instant now);
-  /// Makes this empty replica the master of a new grid. Fails with `conflict` if any replica has data or is doing the
-  /// same, and without `force` also if one of `options::locators` does not answer.
+  /// Makes this empty replica the master of a new grid. Fails with `conflict` if any replica has data or is also
+  /// bootstrapping. Without `force`, it also fails if one of `options::locators` does not answer.
   void handle_bootstrap(ticket id, bool force, instant now);
-  /// Pauses or resumes takeover, and completes once the arbiter has recorded that.
+  /// Pauses or resumes automatic failover, and completes once the arbiter has recorded that.
   void handle_takeover_pause(ticket id, bool pauses, instant now);
-  /// Makes a replica save its data and copy the master's, and completes once it follows. Only a master can name another
-  /// replica than itself.
+  /// Makes the replica `name` back up its data and copy the master's, and completes once that replica follows the
+  /// master. Only a master accepts the name of another replica.
   void handle_rejoin(ticket id, const std::string& name, instant now);
   /// The outcome of the last `ready::arbiter_call`.
   void handle_arbiter_answer(const result<arbiter::record>& answer, instant now);
@@ -84,16 +84,17 @@ class replica {
   void handle_message(peer_id from, message received, instant now);
   /// The connection is gone; no message in either direction will arrive any more.
   void handle_peer_gone(peer_id peer, instant now);
-  /// Passes on `store::digest`. Call it just before `handle_committed`.
+  /// Tells the replica the current value of `store::digest`. Call it just before `handle_committed`.
   void set_digest(std::optional<std::uint64_t> digest) noexcept;
   /// The outcome of the last `ready::persist`.
   void handle_committed(const result<void>& outcome, instant now);
   /// The outcome of saving the last `ready::tail` to a file. On success it is the path of the file, for the operator.
   /// A *tail* is this replica's last changes, which it must drop because the master lacks them.
   void handle_tail_saved(const result<std::string>& outcome, instant now);
-  /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
+  /// Reports that each replica in a search has answered or is unreachable. `round` is from the question in
+  /// `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
-  /// The search of this `round` has resolved `options::locators` to these addresses.
+  /// Reports the addresses to which `options::locators` resolved in the search with this `round` number.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
   /// Reports how the search of this `round` has ended for one peer. `answered` means that the peer is this replica
   /// itself, or that its answer was already passed to `handle_message`.
@@ -107,13 +108,13 @@ class replica {
   /// change.
   void handle_listening(instant now);
   /// Reports that a node has seen a later term than this master's. Passing no `evidence` clears the report. A node's
-  /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated`
-  /// meanwhile.
+  /// report is not enough to depose a master, so the master only searches for its successor, and `is_outdated` returns
+  /// true meanwhile.
   void handle_later_term(std::optional<std::string> evidence, instant now);
   void handle_tick(instant now);
-  /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
-  /// An unanswered proposal fails with `outcome_unknown` if its commit has begun, and otherwise with `unavailable`.
-  /// After this call, new proposals fail with `unavailable`, and messages and ticks are ignored.
+  /// Called when the process shuts down cleanly. The replica closes its sessions, so that no other replica has to wait
+  /// for a timeout. An unanswered proposal fails with `outcome_unknown` if its commit has begun, and otherwise with
+  /// `unavailable`. After this call, new proposals fail with `unavailable`, and messages and ticks are ignored.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -125,22 +126,23 @@ class replica {
   /// The terms and the last serial of the durable and published state.
   [[nodiscard]] const replication::history& history() const noexcept;
   [[nodiscard]] const durable_meta& meta() const noexcept;
-  /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
+  /// Whether this replica has data to serve. A slave opens its client endpoints only then. A serving master always has
+  /// data.
   [[nodiscard]] bool has_database() const noexcept;
-  /// This slave should not serve yet; see `options::startup_catch_up_timeout`.
+  /// Whether this slave has just started and should not serve yet; see `options::startup_catch_up_timeout`.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept;
-  /// This replica is a master and accepts changes.
+  /// Whether this replica is a master and accepts changes.
   [[nodiscard]] bool accepts_changes() const noexcept;
-  /// This replica accepts changes, has enough active slaves, and its store has not recently rejected a change.
+  /// Whether this replica accepts changes, has enough active slaves, and its store has not recently rejected a change.
   [[nodiscard]] bool can_acknowledge(instant now) const;
-  /// This replica knows that it may lack changes, so it must not tell a client that something does not exist.
+  /// Whether this replica knows that it may lack changes. If so, it must not answer a client with "not found".
   [[nodiscard]] bool is_outdated() const noexcept;
-  /// See `redirect_target`. It is set only while this replica `is_outdated`.
+  /// The more up-to-date replica that clients should use; see `redirect_target`. Set only while `is_outdated` is true.
   [[nodiscard]] const std::optional<self_description>& better_replica() const noexcept;
-  /// The arbiter's record shows a live master that this replica does not reach.
+  /// Whether the arbiter's record shows a live master that this replica cannot reach.
   [[nodiscard]] bool is_cut_off() const noexcept;
-  /// This replica waits for a bootstrap: it is empty, so is the arbiter if there is one, and it has met no replica with
-  /// data. It must stay reachable, so that the other replicas can learn that it is empty.
+  /// Whether this replica waits for a bootstrap: it is empty, the arbiter (if any) has no record, and no replica with
+  /// data has been seen. The replica must stay reachable meanwhile, so that the others can learn that it is empty.
   [[nodiscard]] bool awaits_founding() const noexcept;
   /// See `process_memory::last_contact`.
   [[nodiscard]] instant last_contact() const noexcept;
@@ -158,13 +160,14 @@ class replica {
   [[nodiscard]] bool is_active_slave(peer_id peer) const;
   /// On a master: the connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
-  /// On a master: why it refuses the replicas that keep asking to follow it, by their names.
+  /// On a master: the replicas that it has recently refused as slaves, as a map from replica name to reason.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
   /// See `divergence_reports::current`.
   [[nodiscard]] std::map<std::string, std::string> open_disputes(instant now) const;
-  /// This process has started as master on a restored or copied database, or that database has had no change since.
+  /// Whether this process started as master on a restored or copied database, or the database has not changed since
+  /// such a start.
   [[nodiscard]] bool is_just_restored() const;
-  /// The store has refused the last change, usually because the disk is full.
+  /// Whether the store has refused the last change, usually because the disk is full.
   [[nodiscard]] bool has_storage_trouble() const noexcept;
   [[nodiscard]] replication::status status() const;
   /// The problem that an operator must solve; empty if there is none. Cheaper than reading `status().trouble`.

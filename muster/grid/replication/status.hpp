@@ -35,7 +35,7 @@ struct status {
   /// changes. Empty while all is well.
   std::string trouble;
   std::vector<std::string>
-      unasked{};  ///< the known replicas that have not answered at this one's last promotion or start
+      unasked{};  ///< the known replicas that did not answer during this replica's last promotion or start
   std::optional<grid_record> record{};  ///< the arbiter's last answer; nothing while it is unreachable
   std::vector<std::string>
       in_sync{};  ///< the replicas that `record` lists, unless they are known to be refused or behind

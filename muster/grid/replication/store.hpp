@@ -37,7 +37,7 @@ struct commit {
   enum class kind : std::uint8_t {
     /// Changes the live copy in one transaction, which is durable on return: writes `rows` in order, appends
     /// `log_append`, erases log entries below `log_trim_below`, and sets `meta`. All fields but `meta` may be empty. If
-    /// the store is short of room, it may also erase the log entries below `log_needed_from`.
+    /// the store is short of space, it may also erase the log entries below `log_needed_from`.
     changes,
     /// Adds `rows` to the replacement. This need not be durable. `meta` and the log fields are not used.
     replacement_rows,
@@ -73,7 +73,7 @@ class store {
   virtual ~store() = default;
 
   /// Performs one step. Errors:
-  /// - `io_error`: the state of the store is unknown, and the process must end;
+  /// - `io_error`: the state of the store is unknown, and the process must exit;
   /// - any other, usually `storage_full`: nothing has changed, and later steps may succeed. If a replacement step
   ///   fails, the unfinished replacement is lost. The caller must then start again with `replacement_begins`.
   [[nodiscard]] virtual result<void> commit(replication::commit&& step) = 0;

@@ -55,7 +55,8 @@ std::string grpc_prefix(std::size_t message_bytes) {
   return out;
 }
 
-/// Returns nothing unless the body is one HealthCheckResponse. Skips the fields that a later version may add.
+/// Returns the status in a HealthCheckResponse, or nothing if the body is not exactly one such message. Skips the
+/// fields that a later version may add.
 std::optional<std::uint64_t> read_serving_status(std::string_view body) {
   if (body.size() < grpc_prefix_bytes) return std::nullopt;
   auto message = body.substr(grpc_prefix_bytes);

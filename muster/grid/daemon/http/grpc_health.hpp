@@ -8,7 +8,7 @@
 // gRPC's health protocol: the call grpc.health.v1.Health/Check, as an HTTP/2 request.
 namespace muster::os {
 
-/// Turns `check` into a call that asks for this service. An empty name stands for the whole server.
+/// Turns `check` into a gRPC health request for `service`. An empty name stands for the whole server.
 void ask_for_grpc_health(std::string_view service, port_check& check);
 
 /// Fails with `unavailable` and the reason, unless the call has succeeded and the service is SERVING.

@@ -24,7 +24,7 @@ class host_lookups {
 
   explicit host_lookups(poster post) : post_{std::move(post)} {}
 
-  /// For an address and for `localhost`, calls `done` at once.
+  /// Resolves `host` and passes the result to `done`. For an IP address and for `localhost`, `done` is called at once.
   void resolve(const std::string& host, lookup_done done);
 
  private:

@@ -16,7 +16,8 @@ namespace {
 namespace http = boost::beast::http;
 
 constexpr std::size_t header_read_bytes = 1024;
-constexpr std::size_t body_read_bytes = std::size_t{32} << 10U;  // Beast throws if it gets a trailer of 64 KiB
+// Kept below 64 KiB, because Beast throws if it gets a trailer of that size.
+constexpr std::size_t body_read_bytes = std::size_t{32} << 10U;
 constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
 constexpr std::size_t backlog_events_max = 256;
 constexpr std::size_t small_response_bytes = std::size_t{32} << 10U;
@@ -102,7 +103,7 @@ void http_connection::begin_hand_over() {
   if (!is_idle()) return;
   boost::system::error_code ignored;
   if (!pool_.tls) {
-    socket_.plain().cancel(ignored);  // see `read_more`
+    socket_.plain().cancel(ignored);  // `read_more` then passes the socket on to the new program
   } else if (has_had_request_) {
     close_after(last_request_wait);
   }
@@ -175,17 +176,17 @@ void http_connection::parse() {
     input_.consume(size);
     parsed_bytes_ += size;
   }
-  // Beast's own limit does not count the fields that it has consumed already.
+  // Check the header's total size here, because Beast's own limit does not count the fields that it has already parsed.
   if (phase_ == phase::header && parsed_bytes_ > pool_.options.header_bytes_max) failure = http::error::header_limit;
   if (failure && failure != http::error::need_more) return refuse(failure);
   if (!is_complete()) {
-    // The unparsed input may also be an oversized chunk header.
+    // Limit the unparsed input also while reading the body, because a chunk header may be oversized.
     if (input_.size() > pool_.options.header_bytes_max) return refuse(http::error::header_limit);
     if (phase_ == phase::body) body_share_.hold(parser_->get().body().size() + body_read_bytes);
     return read_more();
   }
   clear_timeout();
-  if (std::exchange(phase_, phase::waiting) == phase::header) return hand_over_header();
+  if (std::exchange(phase_, phase::waiting) == phase::header) return dispatch_request();
   auto body = std::move(parser_->get().body());
   release_input();
   std::exchange(use_body_, {})(std::move(body));
@@ -198,7 +199,7 @@ void http_connection::release_input() {
 }
 
 void http_connection::read_more() {
-  if (phase_ >= phase::responding) return;  // the request has been evicted
+  if (phase_ >= phase::responding) return;  // the memory budget has dropped this request
   if (pool_.handed_over && is_idle()) {
     if (pool_.tls && has_had_request_) close_after(last_request_wait);
     if (!pool_.tls) {
@@ -219,7 +220,7 @@ void http_connection::read_more() {
   });
 }
 
-void http_connection::hand_over_header() {
+void http_connection::dispatch_request() {
   has_had_request_ = true;
   const auto& header = parser_->get();
   http_request request{.method = header.method() == http::verb::head ? "GET" : std::string{header.method_string()},
@@ -309,7 +310,7 @@ void http_connection::send_event(std::shared_ptr<const std::string> event) {
     keeps_open_ = false;
     send({head_of(start, keeps_open_, /*length=*/std::nullopt)});
     if (is_head) return;
-    drain(header_read_bytes);  // notices when the client leaves
+    drain(header_read_bytes);  // keep reading, to notice when the client disconnects
     return send({/*head=*/{}, std::move(event)});
   }
   if (phase_ != phase::streaming) return;

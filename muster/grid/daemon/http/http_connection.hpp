@@ -52,7 +52,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   /// Cancels all pending operations, and leaves the pool.
   void close();
 
-  // See `http_exchange`.
+  // These functions implement `http_exchange` on the server's thread.
   void read_body(std::function<void(std::string)> use);
   void respond(http_response response);
   void send_event(std::shared_ptr<const std::string> event);
@@ -86,7 +86,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   void read_more();
   void read_request();
   void parse();
-  void hand_over_header();
+  void dispatch_request();
   void refuse(boost::system::error_code failure);
   void send(piece text);
   void write_from(std::size_t offset);
@@ -110,7 +110,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   bool is_reading_{false};
   bool keeps_open_{false};
   bool has_had_request_{false};
-  std::list<piece> output_;  ///< the first is being written
+  std::list<piece> output_;  ///< the queued output; the first piece is being written
   std::size_t output_bytes_{0};
   std::shared_ptr<const std::string> large_body_;  ///< the body being sent, if it counts in `pool::unsent_bytes`
 };

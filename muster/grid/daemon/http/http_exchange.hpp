@@ -15,10 +15,10 @@ struct http_request {
   std::string target;
   /// The names are in lower case. The values of a repeated header are joined with commas.
   std::map<std::string, std::string, std::less<>> headers;
-  std::string address;  ///< of the client, without the port
+  std::string address;  ///< the client's IP address, without the port
   bool is_from_loopback{false};
 
-  /// Empty if the request has no such header.
+  /// The value of the header with this lower-case name; empty if the request has no such header.
   [[nodiscard]] std::string_view header(std::string_view name) const {
     const auto found = headers.find(name);
     return found != headers.end() ? found->second : std::string_view{};
@@ -30,10 +30,10 @@ struct http_response {
   std::string content_type;
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers{};
-  std::shared_ptr<const std::string> shared_body{};  ///< replaces `body` if many responses share one
+  std::shared_ptr<const std::string> shared_body{};  ///< if set, sent instead of `body`; responses can share it
 };
 
-/// One request whose header has arrived. Any thread may use it, also after the server has ended; no function blocks.
+/// One request whose header has arrived. Any thread may use it, even after the server has stopped; no function blocks.
 /// Its owner calls `respond` once, or `send_event` repeatedly. Dropping it without a response closes the connection.
 class http_exchange {
  public:
@@ -46,7 +46,7 @@ class http_exchange {
   /// Reads the request's body, and passes it to `use` on the server's thread. Bodies are read only on demand, so that
   /// an unauthorised request takes no memory. If the body is malformed or too large, the server itself responds.
   virtual void read_body(std::function<void(std::string)> use) = 0;
-  /// Call it before a long wait. The server then closes the connection as soon as the client does.
+  /// Makes the server close the connection as soon as the client does. Call it before a long wait.
   virtual void watch_client() = 0;
   [[nodiscard]] virtual bool is_open() const noexcept = 0;
   virtual void respond(http_response response) = 0;

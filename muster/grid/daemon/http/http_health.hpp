@@ -17,7 +17,7 @@ struct health {
   std::uint64_t term{};
   std::uint64_t serial{};  ///< the sequence number of the replica's last change
   std::string trouble;     ///< a problem that needs an operator, in one sentence; empty if there is none
-  std::size_t problems{};  ///< in the whole grid
+  std::size_t problems{};  ///< the number of problems in the whole grid
   std::string waiting{};   ///< what the replica waits for, even if no operator has to act; empty if nothing
 };
 

@@ -215,7 +215,7 @@ class http_server::loop {
       return;
     }
     if (ec) {
-      // Most likely the process has no free file descriptors. An immediate retry would only waste processor time.
+      // Most likely the process has no free file descriptors. An immediate retry would only waste CPU time.
       constexpr std::chrono::milliseconds pause{100};
       retry_timer_.expires_after(pause);
       retry_timer_.async_wait([this](error_code wait_error) {
@@ -269,7 +269,7 @@ class http_server::loop {
   const http_service service_;
   std::uint16_t port_{0};
   asio::io_context context_{1};
-  /// Keeps the thread running during a hand-over, when it may have no pending I/O.
+  /// Keeps the thread running during a reload, when it may have no pending I/O.
   std::optional<asio::executor_work_guard<asio::io_context::executor_type>> keeps_running_;
   tcp::acceptor acceptor_{context_};
   asio::steady_timer retry_timer_{context_};

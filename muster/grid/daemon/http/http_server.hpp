@@ -20,9 +20,9 @@ namespace muster::os {
 /// Makes the response to `GET` for one path. Called on the server's thread for each request, so it must only read data
 /// that any thread may read, and must not block.
 using http_handler = std::function<http_response()>;
-/// A key is a path, or `PATH?NAME` for the requests whose first parameter has that name.
+/// The handlers by path. A key may also be `PATH?NAME`, which matches requests whose first query parameter is NAME.
 using http_routes = std::map<std::string, http_handler, std::less<>>;
-/// Takes the requests for all other paths. Called on the server's thread, and must not block.
+/// Handles the requests that match no route. Called on the server's thread, and must not block.
 using http_service = std::function<void(const std::shared_ptr<http_exchange>&)>;
 
 struct http_options {
@@ -36,17 +36,19 @@ struct http_options {
   std::size_t connections_max{16'384};
   std::size_t header_bytes_max{8192};
   std::size_t body_bytes_max{std::size_t{16} << 20U};
-  std::size_t unfinished_bytes_max{port_budget::usual_bytes_max};  ///< of all bodies that are being read
+  /// The limit for the total size of all request bodies that are being read.
+  std::size_t unfinished_bytes_max{port_budget::usual_bytes_max};
   /// The total size of the events that may be queued behind the one being written. A slower reader is disconnected.
   std::size_t backlog_bytes_max{std::size_t{4} << 20U};
-  /// While the unsent responses of all connections exceed this, a large one is replaced by 503.
+  /// While the unsent responses of all connections exceed this size, the server answers with 503 instead of another
+  /// large response.
   std::size_t unsent_bytes_max{std::size_t{256} << 20U};
   /// The time limit for reading the first header of a connection, for reading a body, and for writing a response or an
-  /// event. The last three get one more second for each 256 KiB.
+  /// event. A body, a response and an event get one more second for each 256 KiB.
   std::chrono::milliseconds request_timeout{5'000};
-  /// The time limit for awaiting and reading each later request. A request fails if the server closes the connection
-  /// just as it is sent. So this value exceeds the idle timeout of Go's clients (90 s), and differs from the usual
-  /// intervals of TTL renewals.
+  /// The time limit for awaiting and reading the next request on a keep-alive connection. A request fails if the server
+  /// closes the connection just as it is sent. So this value exceeds the idle timeout of Go's clients (90 s), and
+  /// differs from the usual intervals of TTL renewals.
   std::chrono::milliseconds idle_timeout{110'000};
 };
 

@@ -17,7 +17,7 @@ class http_socket {
   using tcp = boost::asio::ip::tcp;
   using transfer_done = std::function<void(boost::system::error_code, std::size_t)>;
 
-  /// `tls` may be null.
+  /// If `tls` is null, the connection is plain TCP.
   http_socket(tcp::socket socket, boost::asio::ssl::context* tls)
       : socket_{std::move(socket)}, tls_{tls != nullptr ? std::make_unique<tls_stream>(socket_, *tls) : nullptr} {}
   http_socket(const http_socket&) = delete;

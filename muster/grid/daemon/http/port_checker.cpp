@@ -37,7 +37,7 @@ std::string with_full_address(const std::string& host) {
   return ::inet_ntop(AF_INET, &address, text.data(), text.size());
 }
 
-/// Why this process cannot open a socket, if the reason is a lack of resources.
+/// Returns the system's message if `errno_value` means a lack of file descriptors or memory, and otherwise nothing.
 std::optional<std::string> resource_error_of(int errno_value) {
   const bool is_exhausted =
       errno_value == EMFILE || errno_value == ENFILE || errno_value == ENOBUFS || errno_value == ENOMEM;
@@ -94,7 +94,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
 
   void connect(const std::vector<std::string>& addresses) {
     auto authority = authority_of(host_, check_.port);
-    if (const auto zone = authority.find('%'); zone != std::string::npos) authority.insert(zone + 1, "25");  // RFC 6874
+    // In a URL, the '%' before an IPv6 zone is written as "%25" (RFC 6874).
+    if (const auto zone = authority.find('%'); zone != std::string::npos) authority.insert(zone + 1, "25");
     const bool has_tls = check_.has_tls;
     const bool has_other_name = has_tls && !check_.tls_server_name.empty();
     const auto named = has_other_name ? authority_of(check_.tls_server_name, check_.port) : authority;
@@ -135,7 +136,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   }
 
   void prepare_request(curl::transfer& transfer) {
-    transfer.set(CURLOPT_REQUEST_TARGET, check_.path.c_str());  // byte for byte, even if it is no valid part of a URL
+    // Send the path unchanged, even if it is not valid in a URL.
+    transfer.set(CURLOPT_REQUEST_TARGET, check_.path.c_str());
     transfer.set_request(check_.method, check_.body);
     if (check_.is_http2) {
       transfer.set(CURLOPT_HTTP_VERSION,
@@ -176,7 +178,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     return socket;
   }
 
-  /// Receives the lines of interim responses, of the final response, and of its trailers.
+  /// libcurl's header callback. It receives each header line of the interim and final responses, and each trailer.
   static std::size_t take_header(char* bytes, std::size_t /*one*/, std::size_t size, void* self) {
     auto& attempt = *static_cast<check_attempt*>(self);
     attempt.header_bytes_ += size;
@@ -216,7 +218,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
     finish(explain(code));
   }
 
-  /// Says why there is no answer.
+  /// Returns the error text for a check that got no response.
   [[nodiscard]] std::string explain(CURLcode code) const {
     if (!has_allowed_address_ && !refusal_.empty()) return refusal_;
     if (header_bytes_ > header_bytes_max) return "the answer's header is too long";
@@ -225,7 +227,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
 #endif
     if (code == CURLE_OPERATION_TIMEDOUT) return timeout_text();
     if (code == CURLE_HTTP2) return "the answer is not HTTP/2";
-    // libcurl sees no failure if the connection closes in the middle of the header.
+    // Treat CURLE_OK as an empty reply: libcurl reports success if the connection closes in the middle of the header.
     return transfer_->describe(code == CURLE_OK ? CURLE_GOT_NOTHING : code);
   }
 

@@ -14,7 +14,7 @@ namespace muster::metrics {
 struct agent_figures {
   bool is_stale{false};
   duration since_contact{};
-  std::array<std::uint64_t, 3> instances{};  ///< passing, warning, critical
+  std::array<std::uint64_t, 3> instances{};  ///< the numbers of passing, warning and critical instances
   std::uint64_t disk_bytes{0};
   std::uint64_t disk_free_bytes{0};
 };

@@ -18,9 +18,9 @@ struct agent_settings {
   std::string anonymous_right{};  ///< the access level of callers on other machines that have no token
   bool requires_token{false};     ///< even callers on this machine need a token
   service_settings services{};
-  std::string definitions_directory{};      ///< may be empty
+  std::string definitions_directory{};      ///< the directory of service definition files; may be empty
   bool runs_scripts{false};                 ///< service definition files may define script checks
-  std::chrono::seconds output_kept_time{};  ///< how long a removed program's output is kept; 0: for ever
+  std::chrono::seconds output_kept_time{};  ///< how long a removed program's output is kept; 0 means forever
 
   friend bool operator==(const agent_settings&, const agent_settings&) = default;
 };
@@ -28,7 +28,8 @@ struct agent_settings {
 /// The URL at which programs on the same machine reach the agent.
 [[nodiscard]] std::string local_url_of(const agent_settings& agent);
 
-/// Returns nothing unless Muster.Agent.Http.Endpoint is set.
+/// Reads the agent's settings. Returns nothing if Muster.Agent.Http.Endpoint is not set, because the node is then not
+/// an agent.
 [[nodiscard]] result<std::optional<agent_settings>> read_agent_settings(const property_map& properties);
 
 }  // namespace muster::config

@@ -17,11 +17,12 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] bool is_node_property(std::string_view name);
 
-/// Checks the right that the property `name` gives to callers without a token.
+/// Checks the access level that the property `name` gives to callers without a token.
 [[nodiscard]] result<void> check_anonymous_right(std::string_view name, std::string_view right);
 
 /// Refuses unknown `IceGrid.*` and `Muster.*` names, and invalid values of known properties, even unused ones. Only
-/// warns of obsolete properties, and of another program's, such as a node property that is given to a registry.
+/// warns of obsolete properties, and of properties for another program, such as a node property that is given to a
+/// registry.
 [[nodiscard]] result<void> check_properties(const property_map& properties, daemon_kind program,
                                             std::vector<std::string>& warnings);
 

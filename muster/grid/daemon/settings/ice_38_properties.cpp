@@ -26,7 +26,7 @@ class ice_38_translator {
   void translate_outgoing() {
     const scope outgoing{{"Ice.Connection.Client."}, {"Ice.ACM.Client.", "Ice.ACM."}};
     if (const auto idle = read(outgoing, "IdleTimeout")) {
-      // A server of 3.8 aborts a silent connection, even while it works on a request.
+      // Turn on heartbeats too, because an Ice 3.8 server aborts a silent connection even while it works on a request.
       if (write(*idle, outgoing.targets, "Timeout", idle->value)) {
         write(*idle, outgoing.targets, "Heartbeat", heartbeat_always);
       }
@@ -99,7 +99,7 @@ class ice_38_translator {
     }
   }
 
-  /// The name of the first given property; empty if there is none.
+  /// The name of the first property that is set, among `candidates` with `suffix` appended; empty if none is set.
   [[nodiscard]] std::string find(const prefixes& candidates, const char* suffix) const {
     const auto found = std::ranges::find_if(candidates, [&](const auto& one) { return given_.contains(one + suffix); });
     return found != candidates.end() ? *found + suffix : "";
@@ -136,7 +136,7 @@ class ice_38_translator {
 void translate_ice_38(property_map& properties, std::vector<std::string>& warnings) {
   ice_38_translator translator{properties};
   translator.translate_outgoing();
-  // Only replicas and nodes call the adapter Internal, and their protocols have their own timeouts.
+  // Skip the adapter Internal. Only replicas and nodes call it, and their protocols have their own timeouts.
   for (const char* role : {"Client", "Server", "SessionManager", "AdminSessionManager"}) {
     translator.translate_incoming(fmt::format("IceGrid.Registry.{}", role));
   }

@@ -38,7 +38,7 @@ struct node_settings {
   /// node connects to replicas only with TLS.
   std::string endpoints;
   std::string data_directory;
-  std::string output_directory;  ///< empty: servers share the node's standard output and error
+  std::string output_directory;  ///< if empty, servers share the node's standard output and error
   bool redirects_error_to_output{};
   std::chrono::seconds wait_time{};  ///< default activation and deactivation timeout of servers
   /// How long a failed server stays disabled. Zero: not at all. Negative: until an administrator enables it.
@@ -59,7 +59,7 @@ struct node_settings {
   std::optional<agent_settings> agent{};
   bool runs_programs{true};
   bool starts_without_replica{false};
-  std::uint64_t output_bytes_max{};  ///< of each file in `output_directory`; 0: no limit
+  std::uint64_t output_bytes_max{};  ///< the size limit for each file in `output_directory`; 0 means no limit
   program_rights programs{};
   std::optional<host_and_port> local_locator{};
 

@@ -41,7 +41,7 @@ result<property_map> parse_property_list(std::string_view list) {
     if (entry.starts_with("--")) entry.remove_prefix(2);
     const std::size_t equals = entry.find('=');
     const std::string name{trim(entry.substr(0, equals), " \t")};
-    // An entry such as -h is probably part of an endpoint that was not put in quotes.
+    // Reject an entry such as -h, which is probably part of an endpoint that was not put in quotes.
     if (name.empty() || name.starts_with('-')) return fail(errc::invalid_argument, "'{}' is not a property", entry);
     out[name] = equals == std::string_view::npos ? "1" : trim(entry.substr(equals + 1), " \t");
   }

@@ -56,7 +56,8 @@ std::string value_text(const property_spec& spec) {
   return fmt::format("{}{}", unit_text(spec.kind), shows_allowed_range(spec) ? range_suffix(spec) : "");
 }
 
-/// Properties that only Ice's manual explains are listed below the table.
+/// Appends a Markdown table of the properties. Properties that are passed to Ice and have no description are only
+/// listed below the table.
 void append_table(std::string& out, std::span<const property_spec> specs) {
   std::string passed_on;
   out += "| property | value | default | meaning |\n| --- | --- | --- | --- |\n";

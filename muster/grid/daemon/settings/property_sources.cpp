@@ -106,7 +106,8 @@ bool is_int32(std::string_view value) {
   return number && std::in_range<std::int32_t>(*number);
 }
 
-/// Returns why an Ice 3.8 adapter property that `translate_ice_38` has left has no effect; empty if it has one.
+/// Returns why an Ice 3.8 adapter property has no effect, or an empty string if it has one. This concerns the
+/// properties that `translate_ice_38` did not translate.
 std::string untranslated_reason(const property_map& properties, std::string_view name) {
   const auto* spec = find_property(name);
   if (spec == nullptr || spec->support_level != support::supported) return {};
@@ -119,7 +120,7 @@ std::string untranslated_reason(const property_map& properties, std::string_view
 
 /// Returns why a known property with a valid value has no effect, or an empty string if it has an effect.
 std::string no_effect_reason(const property_map& properties, std::string_view name, std::string_view value) {
-  // Only a registry has LMDB.Path. The value 3 means CloseOnInvocationAndIdle.
+  // LMDB.Path shows that this process is a registry. The value 3 means CloseOnInvocationAndIdle.
   if (name == "Ice.ACM.Server.Close" && value != "3" && properties.contains("IceGrid.Registry.LMDB.Path")) {
     return "a registry always uses 3";
   }

@@ -37,8 +37,8 @@ const property_spec* find_in(std::span<const property_spec> specs, std::string_v
   return found == specs.end() ? nullptr : &*found;
 }
 
-/// The suffixes `Locator` and `Router` hold a proxy, so the suffixes of a proxy may follow them, as in
-/// `<adapter>.Locator.PreferSecure`.
+/// Looks up `suffix` in `specs`. The suffixes `Locator` and `Router` hold a proxy, so the suffixes of a proxy may
+/// follow them, as in `<adapter>.Locator.PreferSecure`.
 const property_spec* find_suffix(std::span<const property_spec> specs, std::string_view suffix) {
   while (const auto rest = suffix_after(suffix, suffix.starts_with("Router") ? "Router" : "Locator")) {
     specs = proxy_suffixes();
@@ -104,7 +104,7 @@ result<void> check_form(const property_spec& spec, std::string_view value) {
       if (auto parsed = parse_proxy(value); !parsed) return fail(parsed.error());
       return {};
     case value_kind::proxy_options:
-      // "any" is a dummy identity.
+      // Check the options by parsing them as part of a proxy with the dummy identity "any".
       if (auto parsed = parse_proxy("any " + std::string{value}); !parsed) return fail(parsed.error());
       return {};
     case value_kind::host_port:

@@ -47,7 +47,7 @@ struct property_spec {
   std::int64_t min{};              ///< the smallest allowed number
   std::int64_t max{};
   support support_level{};
-  std::string_view description;  ///< empty if Ice's manual says all about a property that is `passed_to_ice`
+  std::string_view description;  ///< may be empty for a `passed_to_ice` property, which Ice's manual describes
   std::string_view alternative;  ///< for `ignored`: what Muster does instead
 };
 

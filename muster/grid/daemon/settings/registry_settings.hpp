@@ -34,7 +34,7 @@ struct database_settings {
   std::uint64_t map_bytes{};            ///< initial size of LMDB's memory map
   std::uint64_t map_bytes_max{};        ///< the map grows automatically up to this size; at least `map_bytes`
   unsigned map_warn_percent{};          ///< warn when the map (at its largest size) or the disk is this full
-  std::uint64_t event_log_bytes_max{};  ///< zero: no event log
+  std::uint64_t event_log_bytes_max{};  ///< 0 turns the event log off
   friend bool operator==(const database_settings&, const database_settings&) = default;
 };
 
@@ -105,7 +105,7 @@ struct replication_settings {
   std::uint64_t log_bytes_max{};
   std::uint64_t snapshot_chunk_bytes{};
   std::uint64_t in_flight_bytes_max{};  ///< bytes that may wait to be sent to one peer
-  std::size_t batch_changes_max{};      ///< changes in one commit
+  std::size_t batch_changes_max{};      ///< the maximum number of changes in one commit
   std::chrono::milliseconds takeover_timeout{};
   bool founds_alone{};
   friend bool operator==(const replication_settings&, const replication_settings&) = default;
@@ -144,8 +144,8 @@ struct log_settings {
   log_target target{log_target::standard_error};
   std::string file;                ///< for `log_target::file`
   std::string program;             ///< Ice.ProgramName, or "muster"
-  std::uint64_t file_bytes_max{};  ///< the file is archived at this size; 0: never
-  std::size_t archives_max{};      ///< archived files to keep; 0: all
+  std::uint64_t file_bytes_max{};  ///< the file is archived at this size; 0 means never
+  std::size_t archives_max{};      ///< the number of archived files to keep; 0 keeps all
   int syslog_facility{1};          ///< the facility's number in RFC 5424
   std::string output_file{};       ///< Ice.StdOut
   std::string error_file{};        ///< Ice.StdErr
@@ -191,9 +191,9 @@ struct registry_settings {
   std::vector<std::string> master_names{};  ///< with RequireReplicaCertCN: the replicas that may act as master
   arbiter::options arbiter{};
   std::string first_role{};    ///< `master`, `slave`, or empty if the name decides
-  bool requires_roles{false};  ///< a peer's certificate must be made for its role
+  bool requires_roles{false};  ///< a peer's certificate must have the role that its requests need
   bool accepts_deployments{true};
-  std::string icegrid_locator{};  ///< empty unless the grid is moving from IceGrid
+  std::string icegrid_locator{};  ///< IceGrid's locator; empty except during a migration from IceGrid
 
   /// Whether the replica is configured as the master. `published_state::role` is its current role.
   [[nodiscard]] bool is_master() const {

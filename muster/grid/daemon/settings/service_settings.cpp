@@ -65,7 +65,7 @@ result<dns_settings> read_dns(value_reader& reader, const std::string& prefix, s
   return out;
 }
 
-/// Reads what replicas and agents have in common. A replica has no `own_address`.
+/// Reads the service settings that replicas and agents share. `own_address` is empty for a replica.
 result<service_settings> read_shared_settings(value_reader& reader, const std::string& prefix,
                                               std::string_view own_address = {}) {
   const auto datacenter = read_dns_name(reader, prefix + "Services.Datacenter", "-_");

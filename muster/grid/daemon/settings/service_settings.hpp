@@ -13,7 +13,7 @@ namespace muster::config {
 class value_reader;
 
 struct dns_settings {
-  std::string host{};  ///< empty: DNS is off
+  std::string host{};  ///< the DNS server's address; empty if DNS is off
   std::uint16_t port{};
   std::string domain{};  ///< in lower case, without the last dot; `consul` is always answered too
   std::vector<ip_network> networks{};
@@ -27,8 +27,8 @@ struct service_settings {
   bool checks_callers{true};      ///< the master may call the address from which a check was registered
   std::vector<ip_network> check_networks{};
   std::chrono::seconds remove_after_min{};
-  std::chrono::seconds adapter_check_interval{};  ///< zero: dynamic adapters are not checked
-  std::chrono::seconds adapter_remove_after{};    ///< zero: never
+  std::chrono::seconds adapter_check_interval{};  ///< if zero, dynamic adapters are not checked
+  std::chrono::seconds adapter_remove_after{};    ///< when a withdrawn adapter is removed; zero means never
   dns_settings dns{};
   bool is_exclusive{false};  ///< keep self-registered instances out of the services that applications deploy
   bool accepts_agents{false};

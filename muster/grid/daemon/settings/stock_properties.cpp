@@ -45,7 +45,7 @@ bool is_property_of_ice_38(std::string_view name) {
       R"(Ice\w*\.(Admin|Locator|Reply|Multicast|Server|Internal)\.(PublishedHost|MaxConnections|AllowedOrigins)|)"
       R"(Ice\w*\.(Connection\.(Client|Server)|(Admin|Locator|Reply|Multicast|Server|Internal)\.Connection)\.)"
       R"(((Close|Connect|Idle|Inactivity)Timeout|EnableIdleCheck|MaxDispatches))"};
-  constexpr std::size_t length_max = 200;  // std::regex recurses for each character
+  constexpr std::size_t length_max = 200;  // prevents a stack overflow: std::regex recurses for each character
   return name.size() <= length_max && std::regex_match(name.begin(), name.end(), names);
 }
 

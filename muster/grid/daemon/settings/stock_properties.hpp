@@ -13,7 +13,7 @@ namespace muster::config {
 
 inline constexpr std::string_view default_instance_name = "IceGrid";
 
-/// For a name that Ice 3.7 does not know: whether it is a property of Ice 3.8.
+/// Whether `name` is a property of Ice 3.8. Call it only for names that Ice 3.7 does not know.
 [[nodiscard]] bool is_property_of_ice_38(std::string_view name);
 
 /// Removes a property `Ice.Plugin.*`, and the plug-in from Ice.PluginLoadOrder.

@@ -8,9 +8,11 @@
 /// went on without it. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
 namespace muster::replication {
 
-/// Whether the copy has replaced the original. It has if two replicas hold one of its own changes, or if a slave
-/// follows it while the original has no slave and no later change or term. `compare` must have identified `copy` as a
-/// copy.
+/// Whether the copy has replaced the original. That is the case if either of these holds:
+/// - two replicas hold a change that was made on the copy;
+/// - a slave follows the copy, while the original has no slave and no later change or term.
+///
+/// `compare` must have identified `copy` as a copy.
 [[nodiscard]] bool has_succeeded(const self_description& copy, const self_description& original) noexcept;
 
 /// Whether `other` runs on a copy of the database of `self`, and that copy has not replaced the original.

@@ -19,26 +19,26 @@ class emptiness_check {
 
   /// Called whenever another replica describes itself.
   void observe(const self_description& other, instant now);
-  /// The replica at this address has described itself, or is this one.
+  /// Records that the replica at this address has answered, or that the address is this replica's own.
   void handle_locator_answer(const std::string& locator, instant now);
   /// Discards the answers so far, because those replicas may have data by now.
   void forget_answers() noexcept { answered_at_.clear(); }
 
-  /// The name of a replica that has recently shown a database.
+  /// The name of a replica that has recently reported that it has a database, if any.
   [[nodiscard]] std::optional<std::string> replica_with_data(instant now) const;
   /// The locator addresses that have not answered recently.
   [[nodiscard]] std::vector<std::string> silent_locators(instant now) const;
 
  private:
-  /// Whether the record that a replica has data may expire, since that replica may be wiped later. This needs a list of
-  /// locators: without one, a replica that is only down would be overlooked.
+  /// Whether entries of `has_data_until_` may expire, to allow for replicas that are wiped later. Expiry is safe only
+  /// with a list of locators. Without that list, a replica with data that is merely down would be overlooked.
   [[nodiscard]] bool can_ask_again() const noexcept { return !contacts_.locators().empty(); }
   [[nodiscard]] duration answer_lifetime() const { return 2 * (options_.discovery_timeout + options_.retry_delay_max); }
 
   const options& options_;
   const contact_book& contacts_;
-  std::map<std::string, instant> answered_at_;     ///< by locator
-  std::map<std::string, instant> has_data_until_;  ///< by name
+  std::map<std::string, instant> answered_at_;     ///< the time of each locator's last answer
+  std::map<std::string, instant> has_data_until_;  ///< by replica name: until when it counts as having data
 };
 
 }  // namespace muster::replication

@@ -31,12 +31,12 @@ std::string running_master_message(const self_description& master) {
                      master.history.terms.current());
 }
 
-/// Whether `other` runs on a copy of the database that will give way once `self` serves.
+/// Whether `other` runs on a copy of the database, and will step down or follow once `self` serves.
 bool gives_way(const self_description& other, const self_description& self, const durable_meta& meta) {
   const auto found = compare(self.history, other.history);
   if (is_stray_copy(other, self)) {
-    // A serving copy with further changes counts as the master's new location if the grid has no slaves. No second
-    // replica could confirm the move there.
+    // If the grid has no slaves, a serving copy with newer changes is taken to be the master after a move to another
+    // machine. Such a grid has no second replica that could confirm the move.
     const bool has_moved = meta.known_replicas.empty() && is_serving_master(other) && self.history.last == found.fork &&
                            other.history.last > found.fork;
     return !has_moved;
@@ -133,8 +133,8 @@ std::optional<std::string> reason_not_to_start(const self_description& self, con
   }
   const bool other_has_lower_term = found.relation == relation::predecessor;
   // If `other` has a lower term, this replica or its master has taken over from the master of that term. The takeover
-  // is final once the new term has a change or a slave. Only until then is `previous_terms` set. It is also final
-  // if the former master can follow by itself, because it may be doing so just now.
+  // is final once the new term has a change or a slave. That clears `previous_terms`. The takeover is also final if the
+  // former master can become a slave automatically, because that may be happening right now.
   const bool may_be_followed = other.name != self.name && found.copy != copy_side::own;
   const bool is_takeover_final = other_has_lower_term && (!meta.previous_terms || may_be_followed);
   if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
@@ -299,7 +299,8 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   if (other.incarnation == self.incarnation) return std::nullopt;
   const auto found = compare(self.history, other.history);
   if (is_starting_master(other) || other.phase == phase::read_only) return std::nullopt;
-  // A master before 0.4.0 sends no digest. Such a master steps down when it meets a copy, so the copy must not.
+  // A copy steps down for the original's master, unless that master is older than 0.4.0 and so sends no digest. Such an
+  // old master steps down itself when it meets a copy.
   if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
   if (found.copy == copy_side::other && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
     return std::nullopt;

@@ -24,7 +24,8 @@ namespace muster::replication {
   return replica.role == role::master && (replica.phase == phase::asking || replica.phase == phase::storing_role);
 }
 
-/// Whether a database has had no change except its first token. Its replica may then just have lost its disk.
+/// Whether a database has had no change except the creation of its first token. Such a database may come from a replica
+/// that lost its disk and bootstrapped again.
 [[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
 
 /// Whether a slave may follow a master, and from which change on.
@@ -39,14 +40,15 @@ struct follow_verdict {
   bool has_tail{false};
 };
 
-/// A slave that has no database yet may follow any master. Other slaves may be refused for these reasons:
-/// `other_database`, `lower_term` (the master's term is lower), `split_brain`, and `lost_acknowledged` (the master
-/// lacks changes that the slave knows to be replicated: see `history::replicated`). A slave may drop changes that only
-/// it has stored, because the operator accepted their loss by promoting another replica. That does not
-/// hold if the master is a copy (copy_checks.hpp).
+/// Decides whether `slave` may follow `master`. A slave that has no database yet may follow any master. Other slaves
+/// may be refused for these reasons: `other_database`, `lower_term` (the master's term is lower), `split_brain`, and
+/// `lost_acknowledged` (the master lacks changes that the slave knows to be replicated: see `history::replicated`). A
+/// slave may drop changes that only it has stored, because the operator accepted their loss by promoting another
+/// replica. That does not hold if the master is a copy (copy_checks.hpp).
 [[nodiscard]] follow_verdict check_follow(const self_description& slave, const self_description& master);
 
-/// Names the versions of both replicas and says which one to upgrade.
+/// Returns the error text for replicas without a common protocol version. It names their versions and says which
+/// replica to upgrade.
 [[nodiscard]] std::string no_common_version_message(const self_description& left, const self_description& right);
 [[nodiscard]] std::string duplicate_name_message(std::string_view name);
 
@@ -89,8 +91,8 @@ struct start_verdict {
 /// - holds changes that `self` lacks, and whose callers may have been told of success (`history::acknowledged`);
 /// - has a database while `self` has none.
 ///
-/// A copy of the database that will give way is no obstacle. --force overrides these refusals, but it overrides the
-/// first one only together with --readonly.
+/// A replica on a copied database that will step down for `self` does not prevent the start. --force overrides these
+/// refusals, but it overrides the first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
 /// takeover must also be *final*: the current term of `self` must have had a change or a slave, or that master must

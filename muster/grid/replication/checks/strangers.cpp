@@ -21,7 +21,8 @@ answer_verdict judge_answer(const self_description& asker, const self_descriptio
   const bool is_other_grid =
       sender.history.has_database() ? sender.history.database != asker.history.database : sender.role == role::master;
   if (!asker.history.has_database() || !is_other_grid) return answer_verdict::counts;
-  // An operator who asks for a copy may well have replaced the database at a known address.
+  // When an operator has requested a copy, accept another database at a configured address, because the operator may
+  // have replaced that database on purpose.
   if (way.is_configured && asker.phase == phase::copying) return answer_verdict::counts;
   // Keep the address of a replica that has lost its disk: searches must keep reaching it until it has rejoined.
   if (keeps_role && is_newly_founded(sender.history)) {
@@ -30,7 +31,7 @@ answer_verdict judge_answer(const self_description& asker, const self_descriptio
     if (is_listed && is_more_established(asker.history, sender.history)) return answer_verdict::invited;
   }
   if (way.is_configured && way.recorded.empty()) return answer_verdict::counts;
-  // A replica without a database has only just started.
+  // A sender without a database has only just started, so it is too early to say that it belongs to another grid.
   return sender.history.has_database() ? answer_verdict::stranger : answer_verdict::ignored;
 }
 

@@ -17,7 +17,7 @@ struct trail {
 
 enum class answer_verdict : std::uint8_t {
   counts,
-  ignored,   ///< the replica has another database or none, but may soon have this one's
+  ignored,   ///< the sender has another database or none, but may soon copy the asker's
   stranger,  ///< the replica belongs to another grid; forget its address unless the address is configured
   invited,   ///< like `ignored`, but the asker must send it an `invitation`
 };
@@ -28,7 +28,8 @@ enum class answer_verdict : std::uint8_t {
 [[nodiscard]] answer_verdict judge_answer(const self_description& asker, const self_description& sender,
                                           const trail& way, bool keeps_role);
 
-/// Asks the empty replica `name` to join the asker's grid, by listing it as a known replica; see resync.hpp.
+/// Builds the message that asks the empty replica `name` to join the asker's grid. The message lists `name` as a known
+/// replica; see resync.hpp.
 [[nodiscard]] inline describe invitation(const describe& question, const std::string& name) {
   return {.round = 0, .from = question.from, .remembered = {name}};
 }

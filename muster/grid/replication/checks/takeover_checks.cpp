@@ -11,7 +11,8 @@ using claim_verdict = result<std::optional<claim>>;
 
 listed_replica listing_of(const self_description& replica) { return {replica.name, replica.disk}; }
 
-/// The old holder stays listed until the new one serves, in case the new one fails before that.
+/// Builds a claim that makes this slave the record's holder. The old holder stays listed until the new one serves, in
+/// case the new one fails before that.
 claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
   grid_record next = *slave.record;
   next.term = term::begun_by(term_origin::takeover, next.term.number + 1, random);
@@ -65,7 +66,8 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
                 record.holder.name);
   }
   if (slave.is_expired) return because("has stopped renewing the arbiter's record");
-  // A master with enough other slaves would have removed this slave from the record by now.
+  // If the master had enough other slaves, it would have removed this slave from the record by now. So it cannot accept
+  // changes, and may be replaced.
   if (slave.has_stranded_quorum && has_followed_holder) return because("is partitioned from the slaves that it needs");
   if (slave.has_seen_master_exit && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
     return because("has closed its connection and does not answer");
@@ -86,7 +88,8 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   }
   grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
   next.is_paused = slave.was_paused || (slave.record && slave.record->is_paused);
-  // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
+  // A master that uses an arbiter for the first time keeps its term. It can then repeat the claim if it crashes before
+  // it has stored its disk id.
   if (slave.reason == election_reason::none) return claim{next, "the master adopts the arbiter"};
   const auto highest =
       std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
@@ -198,7 +201,8 @@ result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
     return check_listed_claim(slave, random);
   }
   if (slave.others) return check_unlisted_claim(slave, usable, random);
-  // A slave has an id for its disk only under a master with an arbiter, so it should see that master's record.
+  // A slave stores a disk id only if its master uses an arbiter. An active slave with a disk id should therefore find a
+  // usable record, so report it if there is none.
   if (!usable && !slave.meta.disk.is_none() && slave.self.phase == phase::active) return fail(usable.error());
   return std::nullopt;
 }

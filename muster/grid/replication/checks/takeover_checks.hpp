@@ -33,8 +33,9 @@ struct candidacy {
   /// The slave has had no master for `takeover_timeout`, and reaches at least `active_slaves_min` other slaves without
   /// a master. Always false if that minimum is 0.
   bool has_stranded_quorum{false};
-  std::span<const std::string> awaited_locators{};  ///< those of `contact_book::locators` that have not answered yet
-  std::string_view record_removal{};                ///< see `options::record_removal`
+  /// The addresses in `contact_book::locators` that have not answered yet.
+  std::span<const std::string> awaited_locators{};
+  std::string_view record_removal{};  ///< see `options::record_removal`
   const contact_book* contacts{nullptr};
   bool was_paused{false};  ///< failover was paused in the last usable record
   std::size_t active_slaves_min{0};
@@ -43,10 +44,11 @@ struct candidacy {
 struct claim {
   grid_record record;
   std::string reason;
-  listed_replica former_holder{};  ///< may be the claimant itself
+  listed_replica former_holder{};  ///< the record's previous holder, which may be the claiming replica itself
 };
 
-/// The record to write, or nothing if the slave should wait. An error says what an operator must do.
+/// Decides whether the slave may claim the arbiter's record. Returns the record to write, or nothing if the slave
+/// should wait. An error says what an operator must do.
 [[nodiscard]] result<std::optional<claim>> check_claim(const candidacy& slave, prng& random);
 
 /// Fails if a replica with this history cannot rely on the record, because it is missing, outdated or another grid's.

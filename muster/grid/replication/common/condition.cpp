@@ -51,7 +51,8 @@ struct condition_writer {
         "one server; if the grid has existed before, start its other servers or restore a backup instead",
         name);
   }
-  // The checks that find these conditions also explain them, because the peer gets the same explanation.
+  // These conditions carry a finished text from the check that found them, because the other replica is sent the same
+  // text.
   std::string operator()(const conditions::cannot_follow& found) const { return found.reason; }
   std::string operator()(const conditions::stepped_down& found) const { return found.reason; }
   std::string operator()(const conditions::start_refused& found) const { return found.reason; }

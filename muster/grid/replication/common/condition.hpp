@@ -14,7 +14,7 @@ namespace conditions {
 
 /// The replica has set its corrupt database aside.
 struct database_lost {
-  std::optional<serial> needed_from_slave;  ///< set if a slave with the changes up to here can restore this master
+  std::optional<serial> needed_from_slave;  ///< set if this master can be restored from a slave that has this serial
 };
 struct cannot_follow {
   std::string reason;
@@ -63,7 +63,7 @@ using condition =
                  conditions::storage_refusal, conditions::arbiter_fault, conditions::leadership_unconfirmed,
                  conditions::higher_term_seen, conditions::awaits_bootstrap>;
 
-/// The sentence for the log, for `/health` and for callers.
+/// Describes a condition in one sentence, for the log, for `/health` and for errors returned to callers.
 [[nodiscard]] std::string to_text(const condition& value, const std::string& replica_name);
 
 }  // namespace muster::replication

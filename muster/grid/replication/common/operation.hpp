@@ -51,13 +51,13 @@ class operation_slot {
 
   explicit operation_slot(std::string replica_name) : name_{std::move(replica_name)} {}
 
-  /// The slot must be free. `done` is empty for an operation that the replica begins by itself.
+  /// Starts an operation. The slot must be free. `done` is empty for an operation that the replica begins by itself.
   void begin(operation next, on_done done = {});
-  /// Does nothing if the slot is free.
+  /// Ends the running operation, and passes `outcome` to its caller. Does nothing if the slot is free.
   void finish(const result<void>& outcome);
   /// Ends any other operation, because this replica is becoming the master.
   void cancel_for_promotion();
-  /// At the deadline, `expire` ends the operation with this error.
+  /// Sets the running operation's deadline, after which `expire` ends the operation with the error `timeout`.
   void set_deadline(instant deadline, error timeout = {});
   void expire(instant now);
 

@@ -25,7 +25,8 @@
 
 namespace muster::replication {
 
-/// The store takes one commit at a time. A `flush` stores only metadata, and no state waits for its outcome.
+/// The purpose of the commit in progress; the store takes only one at a time. A `flush` stores only metadata, and no
+/// state waits for its outcome.
 enum class write_purpose : std::uint8_t { none, flush, role, data };
 
 /// A read-only view of a replica's current state, for the parts that all states share.
@@ -87,7 +88,7 @@ struct shared_state {
   /// This disk's id, if there is an arbiter. It is stored in `durable_meta::disk` before this replica acknowledges
   /// anything.
   uuid disk;
-  std::optional<std::uint64_t> digest;  ///< of the rows at `history().last`; see `store::digest`
+  std::optional<std::uint64_t> digest;  ///< the digest of the rows at `history().last`; see `store::digest`
   std::optional<conditions::storage_refusal> storage_refusal;
   bool is_saving_file{false};  ///< a diverged tail or a backup is being written
 

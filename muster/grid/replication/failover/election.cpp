@@ -11,7 +11,7 @@ election::election(shared_state& shared, record_watch& arbiter, follower& own_fo
       arbiter_{arbiter},
       follower_{own_follower},
       backoff_end_{backoff_end},
-      // A replica with data that starts at the same time can be found only when it serves.
+      // Wait before a bootstrap: a replica with data may be starting too, and cannot be found until it serves.
       bootstrap_not_before_{now + 2 * shared.options.startup_search_timeout} {
   // Delay the first session until the record is read, so that `detect_disk_rollback` can run. The delay is short,
   // because the master may need this slave while the arbiter is down.
@@ -61,7 +61,7 @@ std::optional<won_claim> election::handle_answer(record_watch::news news, instan
 // 2. The master would die, and the record would vouch for this replica, which would take over without those changes.
 void election::detect_disk_rollback() {
   const auto& record = arbiter_.record();
-  // The check applies even if the record does not list this replica, because a renewal that does may be in flight.
+  // The check applies even if the record does not list this replica, because a renewal that adds it may be in flight.
   if (follower_.has_asked_for_session() || !check_record(record, shared_.history())) return;
   if (shared_.history().last < record->acknowledged) shared_.disk = uuid::random(shared_.random);
 }
@@ -113,8 +113,9 @@ void election::consider_claim(instant now) {
   const bool hears_master =
       follower_.master_peer() && shared_.memory.last_contact > now - 2 * shared_.options.heartbeat_interval;
   if (hears_master && is_automatic && !is_probe_unanswered) {
-    // The arbiter may refuse all writes. Leaving the master would then stop a healthy grid, and gain nothing. So the
-    // slave first writes the record as it is, and gives the master time to write too.
+    // This slave still hears its master, so the record may have expired only because the arbiter rejects all writes.
+    // Leaving the master would then stop a healthy grid. So the slave first rewrites the record unchanged as a test,
+    // and gives the master time to renew it.
     own_call_ = arbiter_.call(arbiter_.record(), now);
     probe_ = arbiter_.record();
     ++probe_->renewal;

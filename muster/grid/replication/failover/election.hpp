@@ -20,14 +20,15 @@ struct won_claim {
 /// it if the master is gone or a promotion is running. If the claim is not possible, the promotion fails.
 class election {
  public:
-  /// Until `backoff_end`, the slave leaves automatic claims to the others.
+  /// This slave makes no automatic claim before `backoff_end`, so that the other slaves can go first.
   election(shared_state& shared, record_watch& arbiter, follower& own_follower, instant backoff_end, instant now);
 
-  /// Starts a promotion. Only later calls to the arbiter can fail it, because the answer to a call in flight may be
-  /// outdated.
+  /// Starts a promotion. The answer to an arbiter call that is already in flight may be outdated, so only later calls
+  /// can make the promotion fail.
   void begin_promotion();
   void advance(instant now);
-  /// If it returns a claim, the follower has stopped, and the replica must begin that term.
+  /// Handles the arbiter's answer. Returns the claim if this replica has won it. The follower has then stopped, and the
+  /// replica must begin the claim's term.
   [[nodiscard]] std::optional<won_claim> handle_answer(record_watch::news news, instant now);
 
   [[nodiscard]] bool is_claiming() const noexcept { return claim_.has_value(); }

@@ -23,7 +23,7 @@ void pause_command::handle_answer(record_watch::news news, instant now) {
 void pause_command::finish(const result<void>& outcome) {
   if (!running_) return;
   shared_.complete_command(std::exchange(running_, std::nullopt)->caller, outcome);
-  arbiter_.call_soon();  // these calls have delayed a master's renewal
+  arbiter_.call_soon();  // this command's calls to the arbiter may have delayed the master's renewal
 }
 
 }  // namespace muster::replication

@@ -17,7 +17,7 @@ class pause_command {
   }
   void advance(instant now);
   void handle_answer(record_watch::news news, instant now);
-  /// Does nothing unless a command is running.
+  /// Completes the running command with `outcome`. Does nothing if no command is running.
   void finish(const result<void>& outcome);
 
   [[nodiscard]] bool is_running() const noexcept { return running_.has_value(); }

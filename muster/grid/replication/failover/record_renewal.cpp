@@ -16,7 +16,8 @@ std::optional<std::string> record_renewal::successor() const {
 grid_record record_renewal::own_record() const {
   const auto& record = arbiter_.record();
   const history& own = shared_.history();
-  // A new master learns only later how much its predecessor has acknowledged.
+  // Keep the record's `acknowledged`, because a new master does not yet know which changes its predecessor
+  // acknowledged.
   const serial inherited = record ? std::min(record->acknowledged, own.last) : serial{};
   return {.database = own.database,
           .term = own.terms.current(),
@@ -73,7 +74,8 @@ result<void> record_renewal::check_renewal(instant now) {
   return !usable && usable.error().code == errc::conflict && may_recreate_record(now) ? result<void>{} : usable;
 }
 
-// Without the record, only an operator or the other replicas can tell a master that it has not been replaced.
+// A master may recreate a lost record only if it has not been replaced. Either an operator's promotion or the answers
+// of the other replicas must confirm that.
 bool record_renewal::may_recreate_record(instant now) {
   if (shared_.operation.get<operations::promotion>() != nullptr) return true;
   const duration fresh_for = shared_.options.discovery_timeout + shared_.options.takeover_timeout / 2;

@@ -17,10 +17,12 @@ class record_renewal {
                  const won_claim& won) noexcept
       : shared_{shared}, arbiter_{arbiter}, leader_{own_leader}, in_sync_{in_sync}, confirming_call_{won.call} {}
 
-  /// For the running operation: renews the record now, and gives the operation a deadline for that.
+  /// Renews the record now, to confirm for the running operation that this replica is still the master. The operation
+  /// fails if that takes longer than `handover_timeout`.
   void request_confirmation(instant now);
   void advance(instant now);
-  /// Returns the outcome of a renewal that has begun after the last `request_confirmation`.
+  /// Handles the arbiter's answer. Returns the renewal's outcome only if the renewal began after the last
+  /// `request_confirmation`.
   [[nodiscard]] std::optional<result<void>> handle_answer(record_watch::news news, instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
@@ -41,7 +43,7 @@ class record_renewal {
   /// record before it writes.
   record_watch::call_number confirming_call_;
   record_watch::call_number call_before_request_{0};
-  std::optional<instant> term_check_began_at_;  ///< while the record is missing or outdated
+  std::optional<instant> term_check_began_at_;  ///< set while the record is missing or outdated
   instant deadline_{};
 };
 

@@ -47,7 +47,7 @@ record_watch::news record_watch::note_failure(const error& cause) {
   failure_ = cause.message;
   failing_since_ = failing_since_.value_or(called_at_);
   has_failed_to_write_ |= is_writing_;
-  unchanged_since_.reset();  // the master may not have reached the arbiter either
+  unchanged_since_.reset();  // restart the expiry timer, because the master may not have reached the arbiter either
   return news::failed;
 }
 
@@ -71,7 +71,7 @@ void record_watch::update_fault(instant now) {
   if (obstacle_) fault_ = {.is_unreachable = false, .cause = obstacle_->message};
   if (failing_since_ && now - *failing_since_ >= shared_.options.takeover_timeout / 2) {
     fault_ = {.is_unreachable = true, .cause = failure_};
-    if (previous && previous->is_unreachable) return;  // an outage gets one line, although its errors may vary
+    if (previous && previous->is_unreachable) return;  // log an outage once, even if its errors vary
   }
   if (!fault_ || fault_ == previous) return;
   shared_.report(event_kind::takeover_trouble, shared_.options.name, shared_.text_of(*fault_));

@@ -14,12 +14,13 @@ namespace muster::replication {
 /// number, so that a state acts only on the answers to its own calls.
 class record_watch {
  public:
-  using call_number = std::uint64_t;  ///< the first call has 1
+  using call_number = std::uint64_t;  ///< calls are numbered from 1
   enum class news : std::uint8_t { read, written, conflict, failed };
 
   explicit record_watch(shared_state& shared) noexcept : shared_{shared} {}
 
-  /// Reads the record, or replaces it if the arbiter still has `record()`.
+  /// Calls the arbiter. Without a `replacement`, it reads the record. Otherwise it replaces the record, provided that
+  /// the arbiter still has `record()`.
   call_number call(std::optional<grid_record> replacement, instant now);
   news handle_answer(const result<arbiter::record>& answer, instant now);
   /// Makes the next regular call due at once.
@@ -82,7 +83,8 @@ class record_watch {
   std::optional<instant> unchanged_since_;
 
   std::optional<instant> failing_since_;
-  /// If set, a successful read does not end the outage, because the arbiter may be full or may deny writes.
+  /// Whether a write has failed. A successful read then does not end the outage, because the arbiter may be full or may
+  /// deny writes.
   bool has_failed_to_write_{false};
   std::string failure_;
   std::optional<error> obstacle_;

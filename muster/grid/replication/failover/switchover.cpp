@@ -54,7 +54,7 @@ void switchover_runner::handle_confirmation(const result<void>& outcome, instant
 }
 
 void switchover_runner::begin_draining(instant now) {
-  shipper_.ping_active(now);  // an idle master would otherwise resign in favour of a slave that has just died
+  shipper_.ping_active(now);  // so that an idle master does not hand over to a slave that has just died
   running()->reached = stage::draining;
   shared_.operation.set_deadline(now + shared_.options.handover_timeout, successor_lags());
 }

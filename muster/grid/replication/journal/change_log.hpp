@@ -48,7 +48,8 @@ class change_log {
     std::size_t entries_max{0};
     std::size_t bytes_max{0};
     std::size_t bytes_hard_max{0};
-    /// Later changes are kept unless the log exceeds `bytes_hard_max`. A slave may still need them, for example.
+    /// Changes after this serial are kept unless the log exceeds `bytes_hard_max`. A slave may still need them, for
+    /// example.
     serial keep_after;
     /// The last acknowledged change (`history::acknowledged`). Later changes are kept whatever the size of the log.
     serial always_keep_after;

@@ -16,7 +16,7 @@ constexpr std::string_view magic = "muster diverged tail\n";
 constexpr std::uint8_t format_version = 1;
 constexpr std::size_t checksum_bytes = 8;
 
-/// FNV-1a with 64 bits (Fowler, Noll, Vo). It detects damaged and edited files, but does not protect against attackers.
+/// FNV-1a with 64 bits (Fowler, Noll, Vo). It detects corrupt and edited files, but does not protect against attackers.
 std::uint64_t checksum(byte_view content) {
   std::uint64_t hash = 0xcbf29ce484222325U;
   for (const std::uint8_t byte : content) {
@@ -28,8 +28,8 @@ std::uint64_t checksum(byte_view content) {
 }  // namespace
 
 bool may_be_acknowledged(const diverged_tail& tail) noexcept {
-  // The stored `acknowledged` lags behind the replies to callers. Only automatic failover guarantees that the new
-  // master has every acknowledged change.
+  // The stored `acknowledged` lags behind the replies to callers, so it is used only after an automatic failover. Only
+  // that guarantees that the new master has every acknowledged change.
   return !tail.entries.empty() && (tail.master_term.origin() != term_origin::takeover ||
                                    tail.entries.front().number <= tail.old_history.acknowledged);
 }

@@ -26,8 +26,8 @@ struct diverged_tail {
 
 /// Writes the line "muster diverged tail", a format byte, the members in order, and an FNV-1a-64 checksum.
 [[nodiscard]] bytes encode(const diverged_tail& tail);
-/// Fails with `corrupt` if the file is of another kind, or if the checksum at its end shows that it is damaged or
-/// incomplete. Fails with `incompatible` if it has a newer format.
+/// Decodes a file of diverged changes. Fails with `corrupt` if the file is of another kind, or if its checksum is
+/// wrong. Fails with `incompatible` if it has a newer format.
 [[nodiscard]] result<diverged_tail> decode_tail(byte_view file);
 
 /// Returns "diverged-<replica>-<first change>-<last change>-term<number>-<id>.tail". The term is the newest one in

@@ -10,8 +10,8 @@ namespace muster::replication {
 
 namespace {
 
-// Version 2 adds `previous_terms` and `abandoned` at the end. Version 3 adds `appointed` and `disk`, and version
-// 4 `lost`. `encode` writes the lowest version that holds all that is set.
+// Version 2 adds `previous_terms` and `abandoned` at the end. Version 3 adds `appointed` and `disk`, and version 4
+// `lost`. `encode` writes the lowest version that can store all the fields in use.
 constexpr std::uint8_t meta_version = 4;
 
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };

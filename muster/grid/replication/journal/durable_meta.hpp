@@ -54,8 +54,8 @@ struct durable_meta {
   /// on other replicas. This record lets it start without --force.
   std::optional<abandoned_history> abandoned{};
   std::optional<appointment> appointed{};
-  /// The id under which an arbiter's record lists this copy. It is reset whenever the record can no longer vouch for
-  /// the data: after a restore, and under a master without the arbiter.
+  /// The id under which an arbiter's record lists this database. It is reset whenever that listing no longer proves
+  /// that the data is up to date: after a restore, and under a master without the arbiter.
   uuid disk{};
   /// Set from the loss of a corrupt database until the replica has copied another one. Meanwhile `history` is empty,
   /// but the replica must not act as a new replica.

@@ -150,7 +150,7 @@ void journal::fail(instant now) {
   MUSTER_INVARIANT(busy(), "an outcome belongs to a step");
   const step failed = *std::exchange(pending_, std::nullopt);
   if (failed.was_dirty) {
-    flush_at_ = now + options_.idle_flush_delay;  // not immediately, because the store has just refused a step
+    flush_at_ = now + options_.idle_flush_delay;  // retry later, because the store has just rejected a write
   }
 }
 

@@ -49,12 +49,12 @@ class journal {
   /// term from its history if the term had no change and no slave (see `durable_meta::previous_terms`). After this
   /// call, the term stays.
   void mark_term_followed(instant now);
-  /// When to begin a step that stores what the four functions above have recorded. Returns `instant_never` if all of it
-  /// is stored, or if a step is in progress.
+  /// When to begin a step that stores the metadata that has changed only in memory. Returns `instant_never` if there is
+  /// none, or if a step is in progress.
   [[nodiscard]] instant flush_due() const noexcept;
 
-  /// These functions begin a step. `after` is the metadata that the step stores: pass a modified copy of `meta()`.
-  /// Slaves still need the log entries whose numbers are above `slaves_need_after`.
+  /// `begin_changes` and `begin_meta` begin a write to the store. `after` is the metadata that the step stores: pass a
+  /// modified copy of `meta()`. Slaves still need the log entries whose numbers are above `slaves_need_after`.
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                                      serial slaves_need_after);
   [[nodiscard]] commit begin_meta(durable_meta after);
@@ -64,7 +64,7 @@ class journal {
   [[nodiscard]] commit begin_replacement_rows(bool is_first, std::vector<row_write> rows);
   [[nodiscard]] commit begin_replacement_swap(bool is_first, durable_meta after, std::vector<log_entry> recent);
 
-  /// These functions report the outcome of the step in progress.
+  /// Call `succeed` or `fail` to report the outcome of the write in progress.
   void succeed();
   void fail(instant now);
 

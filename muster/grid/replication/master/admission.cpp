@@ -92,7 +92,7 @@ void log_shipper::refuse(peer_id from, const open& received, objection cause, in
 std::map<std::string, std::string> log_shipper::recent_refusals(instant now) const {
   std::map<std::string, std::string> out;
   for (const auto& [name, refused_one] : reported_refusals_) {
-    // A rejected replica retries within this time, unless it has stopped.
+    // Skip old refusals: a rejected replica that is still running would have retried within this time.
     if (now < refused_one.repeated_at + 3 * shared_.options.retry_delay_max) out.emplace(name, refused_one.message);
   }
   return out;

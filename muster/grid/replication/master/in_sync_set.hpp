@@ -9,12 +9,13 @@ namespace muster::replication {
 
 /// Decides which slaves a master lists in the arbiter's record. Like Kafka, it keeps the *maximal* in-sync set: every
 /// slave that the record may list, whether or not unconfirmed writes were applied. The master acknowledges nothing
-/// while one of these is not active. The object lives for one term.
+/// while a slave in this set is not active. The object lives for one term.
 class in_sync_set {
  public:
-  /// Without an arbiter, the set stays empty.
+  /// Creates the set for a master without an arbiter. It stays empty.
   in_sync_set(shared_state& shared, const log_shipper& shipper) noexcept : shared_{shared}, shipper_{shipper} {}
-  /// For a master that has won the record. `claimed_at` is when its call to the arbiter began.
+  /// Creates the set for a master that has claimed the arbiter's record. `claimed_at` is when its call to the arbiter
+  /// began.
   in_sync_set(shared_state& shared, const log_shipper& shipper, const claim& won, instant claimed_at);
 
   /// The slaves that the record should list now.
@@ -26,7 +27,7 @@ class in_sync_set {
   /// Shrinks the set to `slaves`. Call it when the arbiter has confirmed a write that began at `called_at` (rule 1). If
   /// the set shrank earlier, the write could fail, and a slave that is still listed would miss acknowledged changes.
   void handle_written(const std::vector<listed_replica>& slaves, instant called_at);
-  /// Sets or clears `unconfirmed`.
+  /// Sets `unconfirmed` if the record's renewal is overdue while a listed slave is not active. Otherwise clears it.
   void check_leadership(const std::optional<conditions::arbiter_fault>& arbiter, instant now);
 
   [[nodiscard]] const std::vector<listed_replica>& maximal() const noexcept { return maximal_; }
@@ -44,7 +45,8 @@ class in_sync_set {
 
   shared_state& shared_;
   const log_shipper& shipper_;
-  /// An earlier master may have acknowledged changes up to here without telling this one.
+  /// The last serial at the start of this term. An earlier master may have acknowledged any change up to it, without
+  /// this master knowing.
   const serial inherited_{};
   /// The old master's slaves stay listed until `arrival_deadline_`, so that they have time to find the new one.
   std::vector<listed_replica> expected_;

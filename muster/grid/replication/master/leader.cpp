@@ -54,10 +54,10 @@ void leader::verify_still_master(instant now) {
   verification_ = verification::running;
 }
 
-// A search at the start is not enough if an old master and its successor start together. The old master opens its
-// port and searches, but the successor's port is still closed. The successor then opens its port and searches too. A
-// change could reach the old master before the successor's question does, and would be set aside. A search that begins
-// after the change has arrived finds every successor that was listening by then.
+// A search at the start is not enough if an old master and its successor start together. The old master opens its port
+// and searches, but the successor's port is still closed. The successor then opens its port and searches too. A change
+// could reach the old master before the successor's question does, and would later have to be dropped. A search that
+// begins after the change has arrived finds every successor that was listening by then.
 void leader::verify_at_first_call(instant now) {
   if (shared_.phase() != phase::serving) return;
   search_.begin(now);
@@ -157,7 +157,8 @@ void leader::advance(instant now) {
     return proposals_.fail_waiting(serial{}, shared_.history().last, shared_.text_of(*unconfirmed));
   }
   if (active_slaves >= shared_.options.active_slaves_min) {
-    // A missing slave may take over as long as the arbiter's record lists it.
+    // Acknowledge nothing while a slave in the arbiter's record is not active, because that slave could take over
+    // without these changes.
     if (in_sync_.lacks_slave()) return;
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
     // A change is *replicated* once another replica holds it. Without slaves, it is acknowledged but not replicated.

@@ -45,8 +45,8 @@ class leader {
   void advance(instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
-  /// Uncommitted proposals get the error `uncommitted`; committed ones that the slaves have not acknowledged get
-  /// `outcome_unknown`. Closes each slave's session and sends the slave `reason`.
+  /// Stops acting as master. Uncommitted proposals get the error `uncommitted`; committed ones that the slaves have not
+  /// acknowledged get `outcome_unknown`. Closes each slave's session and sends the slave `reason`.
   void stop(refusal reason, const error& uncommitted);
 
   /// Begins the next batch if `batch_due` has passed and the store is free.

@@ -10,9 +10,9 @@
 namespace muster::replication {
 
 /// Proves that no slave had replaced this master at some moment. A change gets that proof from the slaves'
-/// acknowledgements. An answer that writes nothing needs a *leadership check* that begins after it: each active and
-/// each listed slave answers a heartbeat, or the arbiter confirms a renewal. One check runs at a time. Raft calls this
-/// ReadIndex.
+/// acknowledgements. A request that writes nothing must instead wait for a new *leadership check*. The check passes
+/// when all active slaves and all slaves in the arbiter's record have answered a heartbeat, or when the arbiter
+/// confirms a renewal. One check runs at a time. Raft calls this ReadIndex.
 class leadership_check {
  public:
   using number = std::uint64_t;
@@ -20,11 +20,11 @@ class leadership_check {
   leadership_check(shared_state& shared, log_shipper& slaves, const in_sync_set& in_sync) noexcept
       : shared_{shared}, slaves_{slaves}, in_sync_{in_sync} {}
 
-  /// Returns the number of a leadership check that has not begun yet.
+  /// Requests a leadership check that begins after this call, and returns its number.
   [[nodiscard]] number request() noexcept { return wanted_ = begun_ + 1; }
-  /// Call it after `request`, and after each input.
+  /// Begins and completes the requested checks. Call it after `request`, and after each input.
   void advance(instant now);
-  /// All leadership checks up to this one are answered.
+  /// The number of the last leadership check that has passed. All earlier checks have passed too.
   [[nodiscard]] number answered() const noexcept { return answered_; }
 
  private:

@@ -63,7 +63,8 @@ class log_shipper {
   [[nodiscard]] std::vector<slave_status> slaves() const;
   [[nodiscard]] bool is_active(peer_id peer) const;
   [[nodiscard]] bool is_active(const listed_replica& replica) const;
-  /// The active slaves that have an arbiter, and all changes up to `needed`.
+  /// The slaves that the arbiter's record may list: those that are active, use an arbiter, and have all changes up to
+  /// `needed`.
   [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
   /// Whether the last attempt of the slave with this name was refused.
   [[nodiscard]] bool has_refused(const std::string& name) const { return reported_refusals_.contains(name); }

@@ -11,7 +11,7 @@ namespace muster::replication {
 void master_search::begin(instant now) {
   const auto& options = shared_.options;
   // A master that has lost all its slaves may be the one that is partitioned. It searches more often, because every
-  // change that it accepts after it was replaced will have to be set aside.
+  // change that it accepts after it was replaced will have to be dropped.
   const bool is_left_alone = slaves_.active_count() == 0 && !shared_.journal.meta().known_replicas.empty();
   const bool is_urgent = !options.has_arbiter && (is_left_alone || shared_.higher_term);
   began_at_ = now;

@@ -11,8 +11,9 @@ namespace muster::replication {
 /// Why a master must step down, and what it does next.
 struct step_down {
   std::string reason;
-  bool becomes_slave{false};  ///< otherwise it keeps the role, but accepts no changes
-  /// The cause is a successor, which may give the role up again, rather than a split brain or a clone.
+  bool becomes_slave{false};  ///< if false, the replica keeps the master role, but accepts no changes
+  /// Whether the cause is a later master, rather than a split brain or a clone. If that master gives up its role, this
+  /// one may resume.
   bool has_successor{false};
 };
 
@@ -23,7 +24,7 @@ class master_search {
       : shared_{shared}, slaves_{slaves}, due_{now} {}
 
   void begin(instant now);
-  /// Makes a search due at once, but at most once a second.
+  /// Schedules the next search as soon as possible, but at least one second after the previous one began.
   void hurry(instant now);
   [[nodiscard]] instant due() const noexcept { return due_; }
   [[nodiscard]] discovery& round() noexcept { return round_; }
@@ -32,7 +33,7 @@ class master_search {
   /// Decides from another replica's description whether this master must step down. If the other replica is a master
   /// that this one can ignore, it is only logged.
   [[nodiscard]] std::optional<step_down> observe(const self_description& other, instant now);
-  /// Logs that this master becomes a slave.
+  /// Logs that this master becomes a slave, and returns the matching `step_down`.
   [[nodiscard]] step_down become_slave(const std::string& evidence);
 
  private:

@@ -48,10 +48,10 @@ class proposals {
   void batch_succeeded();
   void batch_failed(const error& cause);
 
-  /// Answers the calls that wait for change `upto` or an earlier one, and for no leadership check. Returns their
-  /// number.
+  /// Answers the waiting calls up to change `upto`, in order, and stops at a call whose leadership check has not
+  /// passed. Returns the number of answered calls.
   std::size_t release(serial upto);
-  /// Fails the oldest calls, as long as they wait for a change from `first` to `last`.
+  /// Fails waiting calls, oldest first. Stops at the first call that waits for a change outside `first` to `last`.
   void fail_waiting(serial first, serial last, const std::string& reason);
   /// Fails all calls: those that may have written a change with `written_error`, the others with `unwritten_error`.
   void fail_all(const error& unwritten_error, const error& written_error);

@@ -36,7 +36,7 @@ struct slave_session {
   catch_up_plan plan{catch_up_plan::log};
   replica_info info;
   uuid incarnation;  ///< the random id of the slave's process
-  uuid disk;         ///< none if the slave has no arbiter
+  uuid disk;         ///< the id of the slave's disk; none if the slave has no arbiter
 
   session_stage stage{session_stage::waiting};
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
@@ -44,7 +44,8 @@ struct slave_session {
   /// active only if it has every change.
   instant join_not_before{};
 
-  /// At most one message with changes is in flight. This is its last change; empty if no such message is in flight.
+  /// The last change in the message that is in flight; empty if there is none. At most one message with changes is in
+  /// flight at a time.
   std::optional<serial> sent_through;
   /// When the slave was first sent the changes that it has not acknowledged yet.
   instant unacknowledged_since{};

@@ -14,8 +14,8 @@
 
 namespace muster::replication {
 
-/// When to repeat an unanswered message. A large one gets the time that it needs on a slow link. Otherwise its
-/// repetitions would fill that link, delay the answer further, and so cause more repetitions.
+/// How long to wait before resending an unanswered message. The delay grows with the message's size. Otherwise resends
+/// would saturate a slow link, delay the answer further, and so cause more resends.
 [[nodiscard]] inline duration resend_delay(const options& settings, std::size_t message_bytes) noexcept {
   constexpr std::size_t bytes_per_interval = std::size_t{16} * 1024;
   return settings.resend_interval * static_cast<duration::rep>(1 + message_bytes / bytes_per_interval);
@@ -27,8 +27,8 @@ class snapshot_sender {
  public:
   /// `position` says which changes the snapshot contains. `recent` holds the log entries of the changes after
   /// `position.acknowledged`, and is sent in the last chunk. The snapshot already includes their effects. The receiver
-  /// needs the entries too, because it must save them to a file if a later master lacks these changes.
-  /// `digest` is that of the sender's store.
+  /// needs the entries too, because it must save them to a file if a later master lacks these changes. `digest` is the
+  /// digest of the sender's store.
   snapshot_sender(std::unique_ptr<snapshot_source> source, history position, std::vector<log_entry> recent,
                   std::optional<std::uint64_t> digest, const options& options);
 
@@ -40,7 +40,7 @@ class snapshot_sender {
   [[nodiscard]] instant last_progress() const noexcept { return last_progress_; }
 
   void start(instant now) noexcept { last_progress_ = now; }
-  /// The receiver has stored all chunks below `next_index`.
+  /// Records that the receiver has stored all chunks below `next_index`.
   void handle_received(std::uint64_t next_index, instant now);
   /// Appends the chunks to send now to `out`. Repeats the oldest chunk if its acknowledgement is late, and adds new
   /// chunks until `options::snapshot_window_chunks` are in flight.

@@ -9,7 +9,7 @@ contact_book::contact_book(std::vector<std::string> configured)
     : locators_{std::move(configured)}, awaits_locators_{!locators_.empty()} {}
 
 void contact_book::handle_locators(std::vector<std::string> addresses, std::uint64_t round) {
-  // Rounds overlap, and a slow one must not bring back the addresses that a name had earlier.
+  // Ignore an older search round. Rounds overlap, and a slow one must not bring back a host name's old addresses.
   if (!awaits_locators_ || round < locators_round_) return;
   locators_round_ = round;
   locators_ = std::move(addresses);

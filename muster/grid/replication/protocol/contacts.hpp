@@ -9,7 +9,7 @@
 
 namespace muster::replication {
 
-/// How a search has ended for one peer.
+/// The outcome of contacting one peer during a search for replicas.
 enum class reach : std::uint8_t {
   answered,
   rejected,     ///< the peer runs, but one side does not accept the other, for example because of its certificate
@@ -30,13 +30,14 @@ struct contact {
   friend bool operator==(const contact&, const contact&) = default;
 };
 
-/// Knows which addresses the configured locator has, and which peers have rejected the latest search.
+/// Tracks the addresses of the configured locator, and the peers that rejected the connection in the latest search for
+/// replicas.
 class contact_book {
  public:
   /// See `options::locators`.
   explicit contact_book(std::vector<std::string> configured);
 
-  /// The search of this round has resolved the configured locator to these addresses.
+  /// Records the addresses to which the configured locator resolved in the search with this `round` number.
   void handle_locators(std::vector<std::string> addresses, std::uint64_t round);
   void handle_contact(const contact& latest, std::uint64_t round);
 
@@ -55,7 +56,7 @@ class contact_book {
   const bool awaits_locators_;
   std::uint64_t locators_round_{0};
   std::uint64_t rejections_round_{0};
-  std::vector<contact> rejections_;  ///< the latest comes last
+  std::vector<contact> rejections_;  ///< oldest first
 };
 
 }  // namespace muster::replication

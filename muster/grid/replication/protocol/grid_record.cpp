@@ -30,7 +30,7 @@ bool parse_field(std::string_view text, std::string& out) {
   return !out.empty();
 }
 
-/// The first field may contain spaces.
+/// Parses a field followed by a space and a UUID. The first field may contain spaces.
 bool parse_fields(std::string_view text, auto& first, uuid& id) {
   const auto space = text.rfind(' ');
   return space != std::string_view::npos && parse_field(text.substr(0, space), first) &&

@@ -11,7 +11,8 @@
 
 namespace muster::replication {
 
-/// A replica with one particular copy of the data. An emptied or restored disk gets a new id.
+/// Identifies a replica in the arbiter's record, by its name and its disk id. An emptied or restored disk gets a new
+/// id.
 struct listed_replica {
   std::string name;
   uuid disk;
@@ -27,7 +28,7 @@ struct grid_record {
   listed_replica holder;
   std::vector<listed_replica> slaves{};
   std::uint64_t renewal{0};  ///< rises with each write, because Kubernetes ignores a write that changes nothing
-  serial acknowledged{};  ///< each listed replica had the changes up to here; 0 if release 0.2.0 has written the record
+  serial acknowledged{};     ///< each listed replica has all changes up to this serial; 0 in a record of release 0.2.0
   bool is_paused{false};
   bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
 
@@ -43,7 +44,7 @@ struct grid_record {
 
 /// Encodes the record as lines of text, so that an operator can read it with the arbiter's own tools.
 [[nodiscard]] std::string to_text(const grid_record& record);
-/// Ignores lines that a later version has added. Fails with `corrupt`.
+/// Parses the output of `to_text`, and ignores lines that a later version has added. Fails with `corrupt`.
 [[nodiscard]] result<grid_record> parse_grid_record(std::string_view text);
 
 }  // namespace muster::replication

@@ -270,8 +270,8 @@ void get(byte_reader& in, rejoin& out) {
   out.from = get_self_description(in);
 }
 
-// A handshake message ends with optional fields, which older releases ignore: the id of the sender's disk, in a
-// `describe` then the names that it remembers, and then its `evidence`.
+// A handshake message ends with optional fields, which older releases ignore. In order, they are the sender's disk id,
+// the names of its known replicas (only in a `describe`), and its `evidence`.
 
 template <typename Message>
 concept handshake_message = requires(Message content) {

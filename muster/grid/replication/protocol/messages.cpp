@@ -35,7 +35,7 @@ std::string_view to_string(refusal value) noexcept {
     case refusal::lower_term: return "lower_term";
     case refusal::split_brain: return "split_brain";
     case refusal::duplicate_name: return "duplicate_name";
-    case refusal::missed_bound: return "missed_bound";  // the other side missed a time limit
+    case refusal::missed_bound: return "missed_bound";
     case refusal::log_overrun: return "log_overrun";
     case refusal::stepped_down: return "stepped_down";
     case refusal::session_unwanted: return "asked_to_leave";

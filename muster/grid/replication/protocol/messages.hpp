@@ -29,8 +29,8 @@ enum class role : std::uint8_t { master, slave };
 /// The present activity of a replica. Each comment begins with the roles that can be in the phase.
 enum class phase : std::uint8_t {
   asking,         ///< master: asks the replicas that it knows whether it may serve
-  copying,        ///< both, with --initdb-from-replica: copies another replica's database before anything else
-  storing_role,   ///< both: stores its role (a master also its database id and term); printed as "beginning"
+  copying,        ///< either role: copies another replica's database, e.g. for --initdb-from-replica
+  storing_role,   ///< either role: stores its role, and on a master the term; printed as "beginning"
   serving,        ///< master: accepts changes
   stepped_down,   ///< master: has met another master or a later term, and cannot follow a successor yet
   searching,      ///< slave: looks for the master of the highest term
@@ -38,8 +38,8 @@ enum class phase : std::uint8_t {
   catching_up,    ///< slave: receives the changes that it missed, one by one or as a snapshot
   active,         ///< slave: holds every change whose success the master has reported to a caller
   refused,        ///< slave: the master refused it, or it refused the master; reports why, and tries again at intervals
-  start_refused,  ///< both: is not allowed to start; the process logs the reason and ends
-  failed,         ///< both: the storage failed; the process ends
+  start_refused,  ///< either role: is not allowed to start; the process logs the reason and exits
+  failed,         ///< either role: the storage failed; the process exits
   read_only,      ///< master, with --readonly: answers reads, but accepts no changes or slaves; printed as "showing"
 };
 
@@ -93,7 +93,7 @@ struct self_description {
   replication::phase phase{phase::searching};
   replication::history history;
   bytes endpoints;
-  uuid disk{};  ///< set if the replica has an arbiter; only the handshake carries it
+  uuid disk{};  ///< the disk's id, if the replica has an arbiter; only handshake messages carry it
   replication::evidence evidence{};
 
   friend bool operator==(const self_description&, const self_description&) = default;
@@ -174,11 +174,12 @@ struct opened {
   std::uint8_t version{1};
   catch_up_plan plan{catch_up_plan::log};
   self_description from;
-  replica_set replicas;  ///< for a copy, from 0.4.0 on: the replicas that the sender remembers
+  replica_set replicas;  ///< the serving replicas; for a copy (since 0.4.0), the sender's known replicas
   friend bool operator==(const opened&, const opened&) = default;
 };
 
-/// The most changes in one message. This bounds the memory that a reader needs for a message of very small changes.
+/// The maximum number of changes in one message. This bounds the memory that a reader needs for a message of very small
+/// changes.
 inline constexpr std::size_t message_entries_max = 65'536;
 
 /// Changes in order, or none (a heartbeat). The slave answers with `appended`.
@@ -207,7 +208,7 @@ struct appended {
 /// A part of a snapshot. The last chunk ends the snapshot. Its content is the digest of all rows as a u64, or empty.
 struct snapshot_chunk {
   session_id session;
-  std::uint64_t index{0};  ///< the first chunk has 0
+  std::uint64_t index{0};  ///< chunks are numbered from 0
   bool is_last{false};
   shared_bytes content;
   /// The sender's history when it took the snapshot; the same in all chunks.
@@ -242,7 +243,7 @@ struct rejoin {
 
   uuid id;
   step reached{};
-  std::string text;  ///< why it has failed
+  std::string text;  ///< the reason, if the rejoin has failed
   self_description from;
   friend bool operator==(const rejoin&, const rejoin&) = default;
 };

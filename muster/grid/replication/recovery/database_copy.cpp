@@ -125,7 +125,8 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
   receiver_.emplace(shared_, source);
   const auto found = compare(shared_.history(), source.history);
   const bool has_tail = found.has_same_database() && shared_.history().last > found.fork;
-  // An operator who copies a restored or forced database has already chosen to give up the tail.
+  // If the source's database was restored or started with --force, the operator has already chosen to discard the
+  // changes that only this replica has.
   const bool given_up = found.shortfall != shortfall::by_promotion;
   if (has_tail && tail_.begin(found.fork, source, given_up)) return enter(stage::saving_tail);
   continue_receiving(now);
@@ -172,7 +173,7 @@ durable_meta database_copy::meta_after(const history& copied) const {
   const role next_role = is_running && restores_lost_master(out, copied) ? role::master : role::slave;
   out.last_role = next_role;
   if (is_running || shared_.options.has_arbiter) out.appointed = shared_.appointment_as(next_role);
-  out.disk = {};  // an arbiter's record does not vouch for this data
+  out.disk = {};  // clear the disk id, because the arbiter's record lists it for the old data
   return out;
 }
 

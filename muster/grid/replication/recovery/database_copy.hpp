@@ -22,11 +22,11 @@ namespace muster::replication {
 /// database, the changes that only this replica has are first saved to a file.
 class database_copy {
  public:
-  /// For --initdb-from-replica: searches for the source by its name, and makes up to three attempts. The start that
-  /// follows decides the replica's role.
+  /// Starts a copy for --initdb-from-replica. It searches for the source by its name, and makes up to three attempts.
+  /// The start that follows decides the replica's role.
   database_copy(shared_state& shared, std::string source_name, instant now);
-  /// For a running replica: makes one attempt over an open connection. The replica is a slave afterwards, whatever role
-  /// is configured, unless the copy `restores_lost_master`.
+  /// Starts a copy on a running replica, with a single attempt over an open connection. Afterwards the replica is a
+  /// slave, whatever role is configured, unless `restores_lost_master` returns true for the copied data.
   database_copy(shared_state& shared, const discovery::answer& source, instant now);
 
   void handle_description(peer_id from, const description& received, instant now);
@@ -38,7 +38,7 @@ class database_copy {
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tail_saved(const result<std::string>& file, instant now);
   void handle_committed(const result<void>& stored, instant now);
-  /// Call it after each input, and at `next_deadline`.
+  /// Stores received chunks and handles timeouts. Call it after each input, and at `next_deadline`.
   void advance(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
   /// Cancels the copy, unless it has ended. No write may be pending.
@@ -46,9 +46,9 @@ class database_copy {
   /// Called when the process exits. A write that has begun may still complete.
   void stop() { close(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name)); }
 
-  /// Set once the copy has ended. It has no write in progress then.
+  /// The result of the copy; set once the copy has ended and no write is in progress.
   [[nodiscard]] const std::optional<result<void>>& outcome() const noexcept { return outcome_; }
-  /// The source, and the replicas that it remembers.
+  /// The source replica, and the other replicas that the source knows.
   [[nodiscard]] const std::vector<replica_info>& replicas() const noexcept { return replicas_; }
 
  private:
@@ -86,7 +86,7 @@ class database_copy {
   const occasion occasion_;
   const std::string source_name_;
   stage stage_{stage::backing_off};
-  instant deadline_{instant_never};  ///< of the stage
+  instant deadline_{instant_never};  ///< when the current stage times out
   std::uint64_t attempt_{1};
   discovery search_;
   peer_id source_;

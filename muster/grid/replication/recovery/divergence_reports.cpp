@@ -54,7 +54,7 @@ finding compare_replicas(const self_description& self, const self_description& o
 
 void divergence_reports::observe(const self_description& other, instant now) {
   std::erase_if(by_incarnation_, [&](const auto& entry) {
-    // A slave has restarted, perhaps with the right data.
+    // Drop the report about a slave that has restarted, because it may have the right data now.
     const bool is_replaced = entry.second.name == other.name && other.name != shared_.options.name &&
                              entry.first != other.incarnation && other.role == role::slave;
     return now >= entry.second.ends_at || is_replaced;
@@ -75,7 +75,7 @@ void divergence_reports::observe(const self_description& other, instant now) {
     by_incarnation_[other.incarnation] = {other.name, message, found == finding::kind::rows_differ, now};
     shared_.report(event_kind::data_differs, other.name, message);
   }
-  // A master announces itself at least once in 1.5 intervals.
+  // Keep the report for two announce intervals, because a master announces itself at least every 1.5 intervals.
   if (const auto known = by_incarnation_.find(other.incarnation); known != by_incarnation_.end()) {
     known->second.ends_at = now + 2 * shared_.options.announce_interval;
   }

@@ -8,24 +8,25 @@
 
 namespace muster::replication {
 
-/// Remembers the running replicas of this database whose data contradicts this one's: a copy that is a second master,
-/// a former master that cannot follow, or one with other rows after the same change. None can be settled without an
-/// operator.
+/// Tracks the running replicas of this database that conflict with this replica in a way that needs an operator:
+/// - a second master on a copy of the database;
+/// - a former master that cannot follow the current one;
+/// - a replica that has different rows after the same change.
 class divergence_reports {
  public:
   explicit divergence_reports(shared_state& shared) noexcept : shared_{shared} {}
 
   /// Called whenever another replica describes itself.
   void observe(const self_description& other, instant now);
-  /// A message with the remedy, by the other replica's name.
+  /// The open conflicts, as a map from the other replica's name to a message that includes the remedy.
   [[nodiscard]] std::map<std::string, std::string> current(instant now) const;
 
  private:
   struct report {
     std::string name;
     std::string message;
-    bool is_about_rows{false};  ///< such a report lasts until the digests can be compared again
-    instant ends_at;            ///< extended whenever that process is heard from
+    bool is_about_rows{false};  ///< the rows differ; the report then lasts until the digests can be compared again
+    instant ends_at;            ///< when the report expires; extended by each description from the other replica
   };
 
   shared_state& shared_;

@@ -10,7 +10,7 @@ bool redirect_target::has_newer_data(const self_description& other) const {
   const bool is_later = found.is_successor() || found.relation == relation::ahead;
   if (shared_.phase() != phase::stepped_down) return is_later && is_serving_master(other);
   if (other.role == role::slave) return is_later;
-  if (found.relation == relation::rival && found.copy != copy_side::own) return false;  // it is about to step down too
+  if (found.relation == relation::rival && found.copy != copy_side::own) return false;  // `other` will step down too
   return is_serving_master(other) && reason_to_step_down(shared_.describe_self(), other);
 }
 

@@ -16,7 +16,7 @@ class redirect_target {
 
   /// Called whenever another replica describes itself.
   void observe(const self_description& other, instant now);
-  /// Call it after each input. It forgets a replica that has long been silent, or is no longer needed.
+  /// Forgets the target if it has long been silent, or is no longer needed. Call it after each input.
   void advance(instant now);
   [[nodiscard]] const std::optional<self_description>& target() const noexcept { return target_; }
 

@@ -8,9 +8,11 @@ namespace muster::replication {
 namespace {
 
 constexpr duration order_interval = std::chrono::seconds{1};
-/// Longer than the interval at which a replica without a master searches for one.
+/// How long the master waits for the replica's first answer. It must exceed the interval at which a replica without a
+/// master searches for one.
 constexpr duration order_timeout = std::chrono::seconds{12};
-/// A replica does not answer while it saves its data.
+/// How long the master waits for each further answer. It is long because a replica does not answer while it backs up
+/// its data.
 constexpr duration order_progress_timeout = std::chrono::seconds{60};
 
 }  // namespace

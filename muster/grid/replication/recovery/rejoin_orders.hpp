@@ -8,8 +8,8 @@
 
 namespace muster::replication {
 
-/// A master's side of `muster replicas rejoin`. It has no session with a replica that it refuses, so it waits for any
-/// message from that replica, and sends the order on the same connection.
+/// A master's side of `muster replicas rejoin`. The master has no session with a replica that it refuses, so it waits
+/// for any message from that replica, and sends the order on the same connection.
 class rejoin_orders {
  public:
   explicit rejoin_orders(shared_state& shared) noexcept : shared_{shared} {}
@@ -18,13 +18,14 @@ class rejoin_orders {
   /// Called whenever another replica describes itself.
   void observe(peer_id from, const self_description& other);
   void handle_answer(const rejoin& answer, instant now);
-  /// Call it after each input. Returns true if the master should search for the other replicas now.
+  /// Resends or expires the pending orders. Call it after each input. Returns true if the master should search for the
+  /// other replicas now.
   [[nodiscard]] bool advance(instant now);
-  /// The name of a replica that has an open order, if any has.
+  /// The name of one replica whose rejoin is still pending, or nothing.
   [[nodiscard]] std::optional<std::string> any_name() const {
     return by_name_.empty() ? std::nullopt : std::optional{by_name_.begin()->first};
   }
-  /// Ends all orders.
+  /// Fails all pending orders with `outcome_unknown`.
   void interrupt();
   [[nodiscard]] instant next_deadline() const noexcept { return by_name_.empty() ? instant_never : next_round_; }
 
@@ -33,7 +34,7 @@ class rejoin_orders {
     ticket caller;
     uuid id;
     instant deadline;
-    uuid process{};  ///< the first process heard under this name; a later one does not get the order
+    uuid process{};  ///< the incarnation of the first process seen under this name; only it gets the order
     peer_id peer{};
   };
   using order_map = std::map<std::string, order>;

@@ -26,7 +26,8 @@ result<void> rejoin_runner::begin(operation_slot::on_done done, instant now) {
   if (auto allowed = check_role(); !allowed) return allowed;
   shared_.operation.begin(operations::rejoin{stage::searching, now, now + search_time}, std::move(done));
   discovery{}.begin(shared_, now, search_time);
-  shared_.effects.discovery->question.from.phase = phase::copying;  // see `judge_answer`
+  // Report the phase `copying`, so that `judge_answer` also accepts a master with another database.
+  shared_.effects.discovery->question.from.phase = phase::copying;
   return {};
 }
 
@@ -34,7 +35,7 @@ void rejoin_runner::handle_order(peer_id from, const rejoin& order, const std::o
                                  instant now) {
   if (order.id == last_order_) return answer_order(from, order.id, last_order_outcome_);
   if (!is_serving_master(order.from)) return;
-  // A repetition of a rejected order may still be in flight. It must not run after the operator has seen it fail.
+  // Reject a resent order again, so that it does not run after the operator has seen it fail.
   if (order.id == rejected_order_) return answer_order(from, order.id, rejection_);
   if (const auto free = shared_.operation.check_free(); !free) {
     rejected_order_ = order.id;

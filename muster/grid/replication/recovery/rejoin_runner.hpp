@@ -25,7 +25,8 @@ class rejoin_runner {
   void handle_order(peer_id from, const rejoin& order, const std::optional<replica_info>& own_master, instant now);
   void handle_description(peer_id from, const self_description& other);
   void handle_peer_gone(peer_id peer);
-  /// If it returns a master, the replica must begin to copy from it. That happens only while its state `is_idle`.
+  /// Advances the rejoin. Returns a master when the replica must begin to copy from it, which happens only if `is_idle`
+  /// is true.
   [[nodiscard]] std::optional<described_peer> advance(bool is_idle, instant now);
   [[nodiscard]] instant next_deadline() const {
     return running() != nullptr ? running()->stage_ends_at : instant_never;

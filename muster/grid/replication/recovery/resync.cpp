@@ -18,7 +18,7 @@ bool is_call_of_former_grid(const shared_state& own, const describe& received) {
 }
 
 bool can_restore_from(const shared_state& own, const self_description& other) {
-  // With an arbiter, a slave that the record lists takes over.
+  // With an arbiter, the master is not restored in this way, because a slave that is in sync takes over.
   return !own.options.has_arbiter && other.role == role::slave && other.phase == phase::searching &&
          restores_lost_master(own.journal.meta(), other.history);
 }

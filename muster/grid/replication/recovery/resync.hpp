@@ -4,7 +4,8 @@
 
 namespace muster::replication {
 
-// The two cases in which a replica without an arbiter copies another's database without an operator.
+// A resync is an automatic copy of another replica's database, in a grid without an arbiter. These functions detect the
+// two cases that need one.
 
 /// Whether `received` comes from this replica's former grid, after this replica has lost its disk and created an empty
 /// grid. The sender remembers this replica's name or lists its address. This replica then returns to that grid as a

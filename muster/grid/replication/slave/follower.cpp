@@ -85,7 +85,7 @@ follow_verdict follower::check_against_loss(const self_description& master) cons
   return check_follow(former_self, master);
 }
 
-bool follower::is_passed_over(const self_description& master) const {
+bool follower::is_copy_of_other_master(const self_description& master) const {
   return std::ranges::any_of(discovery_.answers(), [&](const discovery::answer& rival) {
     const auto& other = rival.replica;
     const auto found = compare(master.history, other.history);
@@ -103,7 +103,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   std::vector<discovery::answer> masters;
   std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
                        [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
-  std::erase_if(masters, [this](const discovery::answer& answer) { return is_passed_over(answer.replica); });
+  std::erase_if(masters, [this](const discovery::answer& answer) { return is_copy_of_other_master(answer.replica); });
   const auto lacks_lost_changes = [this](const discovery::answer& answer) {
     return check_against_loss(answer.replica).refused.has_value();
   };

@@ -18,8 +18,8 @@
 
 namespace muster::replication {
 
-/// The receiving end of a replication session. A slave uses it to find and follow the master with the highest *term* (a
-/// master's period in office; each promotion begins a new one).
+/// The receiving end of a replication session. A slave uses it to find and follow the master with the highest *term*
+/// (the period of one master; each promotion begins a new one).
 ///
 /// The follower applies changes in order, and acknowledges them once they are durable and visible to readers. When a
 /// session ends, it pauses and searches again.
@@ -53,10 +53,10 @@ class follower {
   void observe(const self_description& other, instant now);
   /// Announces this replica's new endpoints.
   void announce_endpoints(instant now);
-  /// No search ends, and so no session opens, before this time.
+  /// Delays the end of any search, and so the opening of a session, until `end`.
   void hold_search_until(instant end) noexcept { search_held_until_ = end; }
   void stop();
-  /// Stops, because this replica wants to be the master. `start` resumes.
+  /// Stops following, because this replica is about to become the master. Call `start` to follow again.
   void stand_for_master();
   /// Continues with work that had to wait while the store was busy with another write.
   void resume_writes(instant now);
@@ -70,7 +70,8 @@ class follower {
   [[nodiscard]] std::optional<peer_id> master_peer() const {
     return session_ ? std::optional{session_->peer} : std::nullopt;
   }
-  /// See `options::startup_catch_up_timeout`. Once false, it stays false.
+  /// Whether the slave has just started and should not serve yet; see `options::startup_catch_up_timeout`. Once false,
+  /// it stays false.
   [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
   /// The replicas that answered the last search. Not set if that search found a master.
   [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
@@ -101,14 +102,14 @@ class follower {
   /// so its address is not stored.
   struct calling_copy {
     self_description master;
-    std::uint64_t round{0};  ///< the last search that had begun before its first call
+    std::uint64_t round{0};  ///< the last search round that began before this master first made contact
     instant last_call{};
   };
 
   struct session {
     session_id id;
     peer_id peer;
-    std::uint8_t version{1};  ///< of the replication protocol
+    std::uint8_t version{1};  ///< the negotiated protocol version
     self_description master;
     catch_up_plan plan{catch_up_plan::log};
     std::uint64_t replica_set_version{0};
@@ -131,8 +132,8 @@ class follower {
   [[nodiscard]] bool is_suitable(const self_description& master) const;
   /// Rejects a master that lacks changes which this replica had before its database became corrupt.
   [[nodiscard]] follow_verdict check_against_loss(const self_description& master) const;
-  /// Whether a serving master is a copy of another one that has answered.
-  [[nodiscard]] bool is_passed_over(const self_description& master) const;
+  /// Whether to skip `master` because it runs on a copy of the database of another master that has answered.
+  [[nodiscard]] bool is_copy_of_other_master(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   void set_replica_set_from_discovery(instant now);
   /// Reports a master on a copied database that has contacted this slave, but that the search has not found.
@@ -175,7 +176,7 @@ class follower {
   bool has_seen_master_exit_{false};
   term announced_term_;  // the term of the last master whose announcement has triggered a search
   std::optional<calling_copy> calling_copy_;
-  bool has_new_endpoints_{false};  // since the last `open`
+  bool has_new_endpoints_{false};  // the endpoints have changed since the last `open` message
   std::optional<condition> obstacle_;
   discovery::answer upstream_;  // the replica that was last asked for a session
   std::optional<session> session_;

@@ -35,7 +35,7 @@ result<commit> snapshot_receiver::begin_commit(const snapshot_chunk& chunk, dura
   }
   if (const auto whole = finish(chunk); !whole) return reject("is inconsistent", whole.error());
   after.history = chunk.history;
-  after.previous_terms.reset();  // these three describe the database that is being replaced
+  after.previous_terms.reset();  // this field and the next two describe the database that is being replaced
   after.abandoned.reset();
   after.lost.reset();
   return shared_.journal.begin_replacement_swap(is_first, std::move(after), chunk.recent);

@@ -11,8 +11,8 @@ class tail_saver {
  public:
   explicit tail_saver(shared_state& shared) noexcept : shared_{shared} {}
 
-  /// Saves the changes after `fork`, which `sender` lacks, as far as the log holds them. They are `given_up` if an
-  /// operator has already decided against them. Returns whether the caller must wait for `handle_saved`.
+  /// Saves the changes after `fork`, which `sender` lacks, as far as the log holds them. `given_up` says that an
+  /// operator has already chosen to discard them. Returns whether the caller must wait for `handle_saved`.
   [[nodiscard]] bool begin(serial fork, const self_description& sender, bool given_up);
   /// Handles the outcome of writing the file. After an error, the replica must keep its data.
   [[nodiscard]] result<void> handle_saved(const result<std::string>& file);

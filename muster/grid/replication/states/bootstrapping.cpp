@@ -60,7 +60,7 @@ void bootstrapping::advance(instant now) {
                          "none of them has data",
                          fmt::join(silent, "` or `")));
   }
-  // The new master reports these replicas as missing until they follow it.
+  // Remember the replicas that answered, so that the new master reports them as missing until they follow it.
   for (const auto& other : search_.descriptions()) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   leave(to::starting{.as = to::starting::cause::appointment});
 }

@@ -7,15 +7,16 @@
 
 namespace muster::replication {
 
-/// Fails if not even `muster bootstrap --force` would create a grid on this replica.
+/// Checks the conditions for `muster bootstrap` on this replica that even --force cannot override.
 [[nodiscard]] result<void> check_bootstrap(const shared_state& shared, const record_watch& arbiter, instant now);
 
 /// The state in which an empty replica without an arbiter checks that it may create a grid. It is a *candidate*, which
 /// others see as a starting master without a database.
 ///
-/// It becomes a candidate before it asks. In the other order, A and B could both ask, both hear that the other is an
-/// empty slave, and both create a grid. This way at least one of them sees the other, and the one with the later name
-/// withdraws. The other one asks again, until all have answered that they are empty slaves.
+/// The replica becomes a candidate before it asks the others whether they are empty. In the other order, A and B could
+/// both ask, both hear that the other is an empty slave, and both create a grid. This way at least one of them sees the
+/// other, and the one whose name sorts later withdraws. The other one asks again, until all have answered that they are
+/// empty slaves.
 class bootstrapping final : public role_state {
  public:
   bootstrapping(const replica_parts& parts, to::bootstrapping entry) : role_state{parts}, is_forced_{entry.force} {}
@@ -35,7 +36,7 @@ class bootstrapping final : public role_state {
   [[nodiscard]] replication::phase phase() const override { return phase::asking; }
 
  private:
-  /// Discards the answers so far.
+  /// Begins to ask the other replicas whether they are empty, and discards their earlier answers.
   void begin_asking(instant now);
   void withdraw(const result<void>& reason);
 

@@ -11,8 +11,8 @@ namespace muster::replication {
 /// Admits or rejects an operator's commands, and begins their operations. `replica` describes each command. If a
 /// function fails, nothing has begun, and the caller must answer the ticket.
 ///
-/// A command that conflicts with a running one fails with `conflict`, and is told which one that is. There are two
-/// exceptions: a pause runs beside a rejoin, and a forced promotion cancels a rejoin.
+/// A command that conflicts with a running one fails with `conflict`, and the error names the running command. There
+/// are two exceptions: a pause runs beside a rejoin, and a forced promotion cancels a rejoin.
 class commands {
  public:
   commands(const replica_parts& parts, role_machine& machine, pause_command& pause, rejoin_runner& rejoins) noexcept

@@ -42,7 +42,7 @@ void copying::begin_rejoin_copy(const std::string& backup_note, instant now) {
 }
 
 void copying::advance(instant now) {
-  arbiter_.forget_history();  // what others have said about the former history no longer counts
+  arbiter_.forget_history();  // the histories that other replicas reported before the copy no longer apply
   if (shared_.is_writing()) return;
   is_cancelled() ? copy_->cancel() : copy_->advance(now);
   if (!copy_->outcome()) return;
@@ -55,7 +55,7 @@ void copying::advance(instant now) {
 
 void copying::finish_rejoin(const result<void>& outcome, instant now) {
   if (shared_.history().database != former_database_) adopt_replicas_of_source(now);
-  // The arbiter's record does not vouch for this copy (rule 5).
+  // Take a new disk id, because the arbiter's record lists the old id for the old data (rule 5 in takeover.md).
   if (outcome && shared_.options.has_arbiter) shared_.disk = uuid::random(shared_.random);
   leave(to::starting{});
   if (is_cancelled()) return;

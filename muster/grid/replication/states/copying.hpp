@@ -8,7 +8,7 @@
 namespace muster::replication {
 
 /// The state in which the replica replaces its database with another replica's. For a rejoin, it first makes a backup
-/// of its own.
+/// of its own database.
 class copying final : public role_state {
  public:
   copying(const replica_parts& parts, to::copying entry) : role_state{parts}, entry_{std::move(entry)} {}
@@ -33,7 +33,7 @@ class copying final : public role_state {
  private:
   using purpose = to::copying::purpose;
 
-  /// A forced promotion has taken the place of the rejoin.
+  /// Whether a forced promotion has cancelled the rejoin.
   [[nodiscard]] bool is_cancelled() const;
   void begin_rejoin_copy(const std::string& backup_note, instant now);
   void finish_rejoin(const result<void>& outcome, instant now);

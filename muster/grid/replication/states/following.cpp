@@ -35,7 +35,8 @@ void following::begin_promotion(election_reason reason, instant now) {
   }
   using cause = to::starting::cause;
   follower_.stand_for_master();
-  // After a switchover no replica can be ahead, and asking would make callers wait for each one that is silent.
+  // After a switchover, do not ask the other replicas first. None of them can be ahead, and a replica that does not
+  // answer would delay the callers.
   leave(to::starting{.as = reason == election_reason::switchover ? cause::appointment : cause::promotion,
                      .force = reason == election_reason::forced});
 }
@@ -66,7 +67,7 @@ void following::handle_message(peer_id from, message& received, instant now) {
 void following::handle_closed(peer_id from, const closed& received, instant now) {
   if (!follower_.handle_closed(from, received, now) || received.reason != refusal::handed_over) return;
   // The master has already resigned, so this promotion takes precedence. If this replica's own switchover is still
-  // running, its successor has served and hands the role straight back.
+  // running, it has succeeded: the successor is handing the role straight back.
   if (shared_.operation.get<operations::switchover>() != nullptr) shared_.operation.finish({});
   shared_.operation.cancel_for_promotion();
   shared_.operation.begin(operations::promotion{election_reason::switchover});

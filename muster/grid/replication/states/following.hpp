@@ -44,7 +44,7 @@ class following final : public role_state {
 
   const to::following entry_;
   replication::follower follower_{shared_};
-  std::optional<election> election_;  ///< with an arbiter
+  std::optional<election> election_;  ///< set only if there is an arbiter
 };
 
 }  // namespace muster::replication

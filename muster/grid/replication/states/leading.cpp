@@ -16,11 +16,10 @@ leading::leading(const replica_parts& parts, to::leading entry, instant now)
 
 void leading::enter(instant now) {
   leader_.start(now);
-  // Tell earlier masters at once, before the first search. They still accept changes, which they will have to set
-  // aside.
+  // Announce the new term to earlier masters at once, because they still accept changes that they will have to drop.
   for (const peer_id peer : predecessors_) shared_.send(peer, description{.round = 0, .from = shared_.describe_self()});
   if (shared_.operation.get<operations::rejoin>() != nullptr) shared_.operation.cancel_for_promotion();
-  shared_.operation.finish({});  // the promotion or bootstrap that has led here
+  shared_.operation.finish({});  // completes the promotion or bootstrap that made this replica the master
 }
 
 void leading::advance(instant now) {
@@ -36,7 +35,7 @@ void leading::advance(instant now) {
   switchover_.advance(now);
   if (!renewal_) return;
   renewal_->advance(now);
-  leader_.advance(now);  // the leadership may have been lost or confirmed
+  leader_.advance(now);  // run again, because the renewal may have found the leadership lost or confirmed
 }
 
 void leading::observe(const self_description& other, instant now) {
@@ -49,7 +48,7 @@ void leading::observe(const self_description& other, instant now) {
 void leading::resign(const step_down& cause) {
   stepped_down_ = conditions::stepped_down{cause.reason};
   stop(cause.becomes_slave ? refusal::not_master : refusal::stepped_down, {errc::not_master, cause.reason});
-  // A rejoin goes on, because it is the remedy for a master that has met another one.
+  // Fail the running operation. A rejoin continues, because it is the remedy for a master that has met another master.
   if (shared_.operation.get<operations::rejoin>() == nullptr && !switchover_.is_resigning()) {
     shared_.operation.finish(fail(shared_.operation.interruption()));
   }

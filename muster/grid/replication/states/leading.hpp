@@ -27,7 +27,7 @@ class leading final : public role_state {
   [[nodiscard]] replication::role role() const override { return role::master; }
   [[nodiscard]] replication::phase phase() const override;
   [[nodiscard]] std::optional<replication::condition> condition() const override;
-  /// A master that hands over, or may have been replaced, takes no new changes.
+  /// Returns an error if this master must reject new changes, because it is in a switchover or may have been replaced.
   [[nodiscard]] std::optional<error> reason_to_refuse_changes() const;
   [[nodiscard]] replication::leader& leader() noexcept { return leader_; }
   [[nodiscard]] master_search& search() noexcept { return search_; }
@@ -40,10 +40,10 @@ class leading final : public role_state {
   master_search search_;
   in_sync_set in_sync_;
   replication::leader leader_{shared_, shipper_, in_sync_, search_};
-  std::optional<record_renewal> renewal_;  ///< with an arbiter
+  std::optional<record_renewal> renewal_;  ///< set only if there is an arbiter
   switchover_runner switchover_{shared_, shipper_, arbiter_, leader_, renewal_ ? &*renewal_ : nullptr};
   rejoin_orders orders_{shared_};
-  std::optional<conditions::stepped_down> stepped_down_;  ///< while the last write is still pending
+  std::optional<conditions::stepped_down> stepped_down_;  ///< set after stepping down, while the last write is pending
 };
 
 }  // namespace muster::replication

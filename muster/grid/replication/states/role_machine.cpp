@@ -34,7 +34,7 @@ bool role_machine::settle(instant now) {
 
 void role_machine::halt(to::halted end, refusal reason, const error& cause, instant now) {
   halt_ = std::move(end);
-  parts_.shared.is_saving_file = false;  // nothing will depend on that file
+  parts_.shared.is_saving_file = false;  // do not wait for a file that is being saved, because nothing will need it
   current_->stop(reason, cause);
   settle(now);
 }

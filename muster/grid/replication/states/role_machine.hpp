@@ -12,7 +12,7 @@
 
 namespace muster::replication {
 
-/// Holds the one state of a replica. README.md has the diagram. Only `become` replaces the state.
+/// The state machine for a replica's role. README.md has the diagram. Only `become` replaces the state.
 class role_machine final : public state_view {
  public:
   explicit role_machine(const replica_parts& parts);
@@ -25,8 +25,8 @@ class role_machine final : public state_view {
   void halt(to::halted end, refusal reason, const error& cause, instant now);
 
   /// The state that receives inputs. While a transition waits for a write, this is a placeholder that ignores them.
-  [[nodiscard]] role_state& active() noexcept { return is_leaving() ? ignorer_ : *current_; }
-  /// Null unless the replica is in this state, and is not leaving it.
+  [[nodiscard]] role_state& active() noexcept { return is_leaving() ? placeholder_ : *current_; }
+  /// Returns the current state if it has the type `State` and the replica is not leaving it. Otherwise returns null.
   template <typename State>
   [[nodiscard]] State* in() noexcept {
     return is_leaving() ? nullptr : std::get_if<State>(&state_);
@@ -47,8 +47,8 @@ class role_machine final : public state_view {
   const replica_parts parts_;
   std::variant<halted, starting, bootstrapping, following, leading, deposed, copying> state_;
   role_state* current_;             ///< points into `state_`
-  std::optional<to::halted> halt_;  ///< takes precedence over the state's own transition
-  halted ignorer_{parts_, {}};
+  std::optional<to::halted> halt_;  ///< a pending halt, which overrides the transition that the state requested
+  halted placeholder_{parts_, {}};
 };
 
 }  // namespace muster::replication

@@ -33,8 +33,8 @@ void starting::take_over(const claim& won) {
 
 bool starting::may_yield_to(const self_description& other) const {
   const auto& options = shared_.options;
-  // A promoted master yields instead of refusing to start. The operator has no setting to correct, so it would stay
-  // down forever.
+  // A promoted master becomes a slave instead of refusing to start. Otherwise it would stay down forever, because there
+  // is no setting that the operator could correct.
   if (is_promotion() || shared_.configured_role() == role::slave) return true;
   const auto found = compare(shared_.history(), other.history);
   if (options.name != options.master_name || options.read_only || other.name == options.name) return false;
@@ -53,7 +53,7 @@ bool starting::may_await_successor(const self_description& other) const {
 
 void starting::start_as_slave() {
   // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
-  // yet stores no role. With an arbiter the role is open until the replica follows a master.
+  // yet stores no role. With an arbiter the role is undecided until the replica follows a master.
   if (new_meta_.history.has_database() && !shared_.options.has_arbiter) {
     new_meta_.disk = {};
     if (new_meta_.last_role == role::master && new_meta_.previous_terms) {

@@ -42,8 +42,9 @@ class starting final : public role_state {
   void decide_start_as_master(const std::vector<self_description>& others, instant now);
   void handle_objection(const start_verdict& verdict, instant now);
   void begin_term(const start_verdict& verdict);
-  /// Fails if a replica has rejected the search, because it must not be mistaken for one that is down. A master's
-  /// restart is exempt: otherwise one expired certificate would keep the whole grid from accepting changes.
+  /// Fails if a replica has rejected the connection during the search, because that replica must not be mistaken for
+  /// one that is down. A master's restart is exempt: otherwise one expired certificate would keep the whole grid from
+  /// accepting changes.
   [[nodiscard]] result<void> check_rejections(start_kind kind, const std::vector<self_description>& others) const;
   [[nodiscard]] bool may_yield_to(const self_description& other) const;
   /// Whether the slave `other` knows a later term, and that term's master may be one of the replicas that did not

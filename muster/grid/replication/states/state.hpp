@@ -11,7 +11,7 @@ namespace muster::replication {
 /// The parts of a replica that outlive its states.
 struct replica_parts {
   shared_state& shared;
-  log_shipper& shipper;  ///< slaves need it too, because they serve copies
+  log_shipper& shipper;  ///< slaves use it too, to send a copy of their database to another replica
   record_watch& arbiter;
 };
 
@@ -22,12 +22,13 @@ class role_state : public state_view {
   explicit role_state(const replica_parts& parts) noexcept
       : shared_{parts.shared}, shipper_{parts.shipper}, arbiter_{parts.arbiter} {}
 
-  /// Effects begin here and not in the constructor, because a message describes the replica by its current state.
+  /// Called once this state is the current one. Send messages here and not in the constructor, because each message
+  /// describes the replica by its current state.
   virtual void enter(instant /*now*/) {}
   /// Called after each input.
   virtual void advance(instant /*now*/) {}
   virtual void handle_tick(instant /*now*/) {}
-  /// The handler may move the content out of an `append` or a `snapshot_chunk`.
+  /// Handles a message from another replica. An override may move the content out of an `append` or a `snapshot_chunk`.
   virtual void handle_message(peer_id from, message& received, instant /*now*/) {
     if (const auto* granted = std::get_if<opened>(&received)) shared_.decline_session(from, granted->session);
   }
@@ -58,7 +59,7 @@ class role_state : public state_view {
   std::optional<transition> next_;
 };
 
-/// The process is about to exit. The replica ignores all inputs.
+/// The final state, in which the process is about to exit and the replica ignores all inputs.
 class halted final : public role_state {
  public:
   halted(const replica_parts& parts, to::halted entry) : role_state{parts}, entry_{std::move(entry)} {}

@@ -16,18 +16,18 @@ namespace to {
 struct starting {
   enum class cause : std::uint8_t {
     slave,
-    master,       ///< asks the other replicas first
-    promotion,    ///< also asks first, but becomes a slave again if it may not be the master
-    appointment,  ///< a promotion that need not ask: by a switchover, a bootstrap or the arbiter
+    master,       ///< starts as master, after asking the other replicas whether it may
+    promotion,    ///< like `master`, but falls back to the slave role if it may not be the master
+    appointment,  ///< becomes master without asking, after a switchover, a bootstrap or an election
     vacancy,      ///< a deposed master has found the role vacant
   };
   cause as{cause::slave};
   bool force{false};
   std::optional<won_claim> claim{};
-  std::vector<self_description> others{};  ///< the answers that have shown the vacancy
+  std::vector<self_description> others{};  ///< for `vacancy`: the answers that showed that there is no master
   instant election_backoff_end{};
 
-  /// The start of a process in this role.
+  /// Returns the transition with which a process starts in the role `wanted`.
   [[nodiscard]] static starting in(role wanted, const options& settings) {
     return {.as = wanted == role::master ? cause::master : cause::slave, .force = settings.force};
   }
@@ -39,7 +39,7 @@ struct following {
   instant election_backoff_end{};
 };
 struct leading {
-  std::optional<won_claim> claim;     ///< set with an arbiter
+  std::optional<won_claim> claim;     ///< set only if there is an arbiter
   std::vector<peer_id> predecessors;  ///< earlier masters that have answered during the start
 };
 struct deposed {
@@ -49,7 +49,7 @@ struct copying {
   enum class purpose : std::uint8_t { initdb, resync, rejoin };
   purpose reason{};
   role former_role{};
-  described_peer source{};  ///< not for `initdb`, which searches for it
+  described_peer source{};  ///< the replica to copy from; unset for `initdb`, which searches for its source
 };
 struct halted {
   replication::role role{};

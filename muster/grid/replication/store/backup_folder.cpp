@@ -28,7 +28,7 @@ result<std::uint64_t> write_backup_files(const std::filesystem::path& folder, co
       {std::string{generation_key}, encode_number(backup_generation)},
       {std::string{digest_key}, encode_number(*digest)},
       {std::string{state_key}, heading.meta},
-      {std::string{original_file_key}, {}},  // so it counts as a copy
+      {std::string{original_file_key}, {}},  // empty, so that the backup is recognized as a copy
       {std::string{instance_key}, {heading.instance_name.begin(), heading.instance_name.end()}}};
   return target->select(log_table, MDB_INTEGERKEY)
       .and_then([&] { return target->write_named(meta_table, meta); })
@@ -76,7 +76,7 @@ bool is_marked_outdated(const std::filesystem::path& database) {
 }
 
 void mark_backed_up(const std::filesystem::path& database) {
-  // Without this file no replica has run there.
+  // Mark only a directory in which a replica has run, as shown by its `lock.mdb`.
   if (::access((database / "lock.mdb").c_str(), F_OK) == 0) set_mark(database / backup_mark, /*is_set=*/true);
 }
 

@@ -12,7 +12,7 @@ namespace muster::os {
 struct backup_heading {
   bytes meta;  ///< the encoded `durable_meta`
   std::string instance_name;
-  bytes revocations;        ///< the whole file; may be empty
+  bytes revocations;        ///< the content of the revocations file; may be empty
   std::uint64_t bytes_max;  ///< an upper bound for the database's size
 };
 
@@ -27,7 +27,7 @@ struct backup_heading {
 void mark_outdated(const std::filesystem::path& database, bool is_outdated);
 [[nodiscard]] bool is_marked_outdated(const std::filesystem::path& database);
 void mark_backed_up(const std::filesystem::path& database);
-/// In seconds since 1970; 0 if there has been no backup.
+/// The time of the last backup, in seconds since 1970; 0 if there has been none.
 [[nodiscard]] std::int64_t time_of_last_backup(const std::filesystem::path& database);
 
 }  // namespace muster::os

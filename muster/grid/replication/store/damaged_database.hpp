@@ -11,7 +11,7 @@
 /// corrupt file in the directory, and return its new name.
 namespace muster::os {
 
-/// Rewrites the database without its damaged part. Fails with `corrupt` if the replica needs that part.
+/// Rewrites the database without its corrupt part. Fails with `corrupt` if the replica needs that part.
 [[nodiscard]] result<std::filesystem::path> drop_harmless_damage(const data_directory& directory);
 
 /// The database's metadata, if its checksum is valid. If the database is a copy, the metadata is marked as restored.

@@ -45,7 +45,8 @@ tl::unexpected<error> failure_to(const std::string& action, int errno_value) {
   }
 }
 
-/// The refusals name the exception that IceGrid prints in this case, because scripts look for it.
+/// Locks the database directory. The error for a directory in use names the exception that IceGrid prints in this case,
+/// because scripts look for it.
 result<file_descriptor> lock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / lock_name;
   file_descriptor fd{::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, lock_mode)};

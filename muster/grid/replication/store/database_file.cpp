@@ -13,7 +13,7 @@ namespace muster::os {
 namespace {
 
 constexpr std::uint64_t new_map_bytes_min = std::uint64_t{1} << 20U;
-/// LMDB keeps uncommitted pages on the heap.
+/// Commit after this many bytes, because LMDB keeps uncommitted pages on the heap.
 constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{16} << 20U;
 
 /// Keeps the file under a second name: as a hard link, or as a copy if the file system has no hard links.
@@ -50,7 +50,7 @@ database_file::~database_file() {
 
 result<void> database_file::outcome_of(int status) const {
   if (status == 0) return {};
-  // LMDB reports a short write as EIO.
+  // LMDB reports a short write as EIO, so check whether the real cause is a full disk.
   std::error_code ignored;
   if (status == EIO && std::filesystem::space(directory_, ignored).available < new_map_bytes_min) status = ENOSPC;
   return lmdb::failure(status, fmt::format("cannot write '{}'", (directory_ / unfinished_name).string()));
@@ -111,7 +111,7 @@ result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as
     (void)!::fchown(env_.file(), status.st_uid, status.st_gid);
     (void)::fchmod(env_.file(), status.st_mode & ACCESSPERMS);
     if (auto kept = kept_as.empty() ? result<void>{} : keep_file(final_name, kept_as); !kept) return fail(kept.error());
-    // The lock file describes the former file, which a command may still be reading.
+    // Remove LMDB's lock file, because it belongs to the former file, which a command may still be reading.
     ::unlink((directory_ / "lock.mdb").c_str());
   } else if (errno != ENOENT) {
     return storage_failure(errno, fmt::format("cannot read '{}'", final_name.string()));

@@ -22,7 +22,7 @@ class database_file {
  public:
   static constexpr const char* unfinished_name = "data.mdb.new";
 
-  /// `content_bytes_max` bounds the size of the file.
+  /// Creates the new file under a temporary name. `content_bytes_max` limits its size.
   [[nodiscard]] static result<database_file> begin(const std::filesystem::path& directory,
                                                    std::uint64_t content_bytes_max);
   database_file(database_file&&) noexcept = default;
@@ -30,21 +30,21 @@ class database_file {
   /// Removes the new file unless it is finished.
   ~database_file();
 
-  /// The values are written without their checksums, as in format 1.
+  /// Makes later writes omit the checksums of values, as in format 1.
   void omit_checksums() noexcept { has_checksums_ = false; }
-  /// Creates the table if necessary; null is LMDB's main table. Later records go there.
+  /// Selects the table for later calls of `append`, and creates it if necessary. Null selects LMDB's main table.
   [[nodiscard]] result<void> select(const char* table, unsigned flags);
   /// Adds a record to the selected table. Ascending keys are fastest. A duplicate key is an error.
   [[nodiscard]] result<void> append(MDB_val key, const lmdb::sealed_value& value);
-  /// Returns the digest.
+  /// Writes all rows to the tables of `generation`, and returns their digest.
   [[nodiscard]] result<std::uint64_t> write_rows(std::uint64_t generation, const row_source& rows);
   /// Writes a whole table whose keys are names.
   [[nodiscard]] result<void> write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records);
   /// See `file_identity`.
   [[nodiscard]] bytes identity() const;
 
-  /// Replaces the former file, whose owner and permissions the new one gets. Unless `kept_as` is empty, the former file
-  /// stays under that name. Returns the new file's size.
+  /// Replaces the former file with the new one, and keeps the owner and permissions. Unless `kept_as` is empty, the
+  /// former file stays under that name. Returns the new file's size.
   [[nodiscard]] result<std::uint64_t> finish(const std::filesystem::path& kept_as = {});
 
  private:
@@ -60,7 +60,7 @@ class database_file {
   bool has_checksums_{true};
 };
 
-/// A path in `directory` such as "damaged-1.mdb", which no file has.
+/// Returns an unused path in `directory`, such as "damaged-1.mdb".
 [[nodiscard]] std::filesystem::path unused_file_name(const std::filesystem::path& directory, std::string_view prefix);
 
 }  // namespace muster::os

@@ -49,7 +49,7 @@ inline constexpr std::string_view instance_key = "instance";
 /// Returns the version in a `format` record. Fails with `corrupt` if Muster did not write the record.
 [[nodiscard]] result<std::uint64_t> decode_format(byte_view record);
 
-/// The content of `generation` and of `digest`.
+/// Encodes the value of the `generation` or `digest` record.
 [[nodiscard]] bytes encode_number(std::uint64_t number);
 [[nodiscard]] std::optional<std::uint64_t> decode_number(byte_view record);
 

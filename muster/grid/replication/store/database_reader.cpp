@@ -62,7 +62,8 @@ result<void> database_reader::read_front() {
   if (!listed) return damage(listed.error().message);
   if (!outcome) return damage(outcome.error().message);
   if (format_ == 0) {
-    // A corrupt name hides only one table. So if the log table exists, the file is Muster's.
+    // If the log table exists, the file is Muster's, and the name of its `meta` table may be corrupt. Otherwise the
+    // file belongs to another program.
     return tables_.contains(database_format::log_table) ? damage("its format is unreadable") : refuse_format();
   }
   const auto number_in = [this](std::string_view name) {

@@ -16,7 +16,7 @@
 namespace muster::os {
 
 /// Reads a replica's database in any released format (database_format.hpp), and checks all that it reads. It never
-/// passes on a record with a wrong checksum. Errors about damage have the code `corrupt`, and name the file.
+/// passes on a record with a wrong checksum. Errors about corruption have the code `corrupt`, and name the file.
 ///
 /// If a replica may be running, the caller must hold a read transaction; see `lmdb::page_reader`.
 class database_reader {
@@ -27,7 +27,8 @@ class database_reader {
   /// Reads the list of tables and the table `meta`. Succeeds for any LMDB file whose last commit is known.
   [[nodiscard]] static result<database_reader> open(const std::filesystem::path& directory);
 
-  /// Fails if the list of tables or `meta` is damaged, and with `incompatible` if the format is not one of ours.
+  /// Fails with `corrupt` if the list of tables or the table `meta` is corrupt, and with `incompatible` if the format
+  /// is not supported.
   [[nodiscard]] const result<void>& check_front() const noexcept { return front_; }
   /// The format's version; 0 if the file does not state one.
   [[nodiscard]] std::uint64_t format() const noexcept { return format_; }
@@ -79,7 +80,7 @@ class database_reader {
   std::optional<std::uint64_t> digest_;
 };
 
-/// The error for a damaged file, with a clause such as "page 7 is unreadable".
+/// Returns the error for a corrupt file. `clause` gives the detail, such as "page 7 is unreadable".
 [[nodiscard]] tl::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause);
 
 }  // namespace muster::os

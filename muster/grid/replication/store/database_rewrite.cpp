@@ -27,7 +27,7 @@ result<std::uint64_t> copy_content(database_reader& source, const sound_part& pa
 }
 
 result<database_file> begin_copy_of(const database_reader& source, const std::filesystem::path& directory) {
-  // A checksum can push a value into a page of its own.
+  // Allow for growth, because adding a checksum can move a value to an overflow page of its own.
   constexpr std::uint64_t growth_max = 4;
   return database_file::begin(directory, growth_max * source.pages().file_bytes());
 }

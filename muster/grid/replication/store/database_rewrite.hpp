@@ -25,8 +25,8 @@ struct sound_part {
 [[nodiscard]] result<std::uint64_t> copy_database(database_reader& source, const sound_part& part,
                                                   const std::filesystem::path& directory);
 
-/// Replaces the database that `source` reads by its sound part in the current format. The new file counts as a copy
-/// only if the former one did. For `kept_as`, see `database_file::finish`.
+/// Replaces the database that `source` reads with its intact `part`, in the current format. The new file counts as a
+/// copy only if the former one did. For `kept_as`, see `database_file::finish`.
 [[nodiscard]] result<void> rewrite_database(database_reader& source, const sound_part& part,
                                             const std::filesystem::path& directory,
                                             const std::filesystem::path& kept_as);

@@ -23,7 +23,8 @@ namespace {
 /// LMDB's two meta pages at the start of the file. One of them points to the current commit.
 constexpr std::uint64_t meta_pages = 2;
 
-/// One state of a database. The transaction keeps a running replica from reusing its pages.
+/// A consistent snapshot of a database, open for reading. The read transaction keeps a running replica from reusing the
+/// snapshot's pages.
 struct held_database {
   std::optional<lmdb::environment> env;
   lmdb::transaction txn;
@@ -89,7 +90,7 @@ result<void> check_empty(const std::filesystem::path& directory, std::string_vie
 }
 
 result<void> make_target_directory(const std::filesystem::path& directory) {
-  // For a path that ends with a slash, `parent_path` would be the directory itself.
+  // Sync the parent through "..", because `parent_path` returns the directory itself if the path ends with a slash.
   if (::mkdir(directory.c_str(), directory_mode) == 0) return sync_directory(directory / "..");
   if (errno == EEXIST) return {};
   return fail(errc::invalid_argument, "cannot create the directory '{}': {}", directory.string(),

@@ -26,16 +26,16 @@ struct table_statistics {
 
 struct database_report {
   std::uint64_t format = 0;
-  std::uint64_t commits = 0;  ///< since the database was created
+  std::uint64_t commits = 0;  ///< the number of commits since the database was created
   std::uint64_t page_bytes = 0;
   std::uint64_t file_bytes = 0;
   std::uint64_t map_bytes = 0;
   std::uint64_t pages_used = 0;
   std::uint64_t pages_free = 0;  ///< free pages within the file
-  std::uint64_t pages_lost = 0;  ///< neither used nor free
+  std::uint64_t pages_lost = 0;  ///< pages that are neither used nor free
   std::uint64_t log_first = 0;   ///< first and last serial in the log; 0 if it is empty
   std::uint64_t log_last = 0;
-  std::optional<std::uint64_t> digest;  ///< of the rows; format 1 has none
+  std::optional<std::uint64_t> digest;  ///< the digest of the rows; format 1 has none
   std::vector<table_statistics> tables;
   bytes state;                ///< the encoded `replication::durable_meta`; empty before the first commit
   std::string instance_name;  ///< the grid's instance name at the replica's last start; empty if not recorded

@@ -54,7 +54,7 @@ void event_file_writer::index_appended(std::size_t byte_count) {
   unindexed_bytes_ += byte_count;
   if (unindexed_bytes_ < event_index::block_bytes_min) return;
   std::ifstream file{path_};
-  // A file that has no index yet is indexed in small steps, because the replica waits meanwhile.
+  // Limit how much is indexed at once, because the replica is blocked meanwhile and the file may have no index yet.
   event_index{path_, file}.extend(4 * std::exchange(unindexed_bytes_, 0));
 }
 

@@ -54,8 +54,9 @@ class event_file_reader {
   /// Returns the next complete line, or nothing at the current end of the log. A later call returns the lines that
   /// were added since. If an operator has emptied the file or the directory, the reader starts over with the new lines.
   [[nodiscard]] result<std::optional<std::string>> next_line();
-  /// Skips events with a time before `since`, up to the next other line or the end of the open file. The work of one
-  /// call is bounded, so it may stop earlier. Call it after `next_line` has returned an event before `since`.
+  /// Skips the events that are older than `since`. Stops at the first line that is not such an event, or at the end of
+  /// the open file. The work of one call is bounded, so it may stop earlier. Call it after `next_line` has returned an
+  /// event before `since`.
   void skip_before(std::string_view since);
   /// Where the next line begins, as a file's number and an offset.
   [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> position();

@@ -20,7 +20,7 @@ constexpr std::size_t event_blocks_max = 64;
 /// The time of a corrupt line. It sorts after every real time.
 constexpr std::string_view unknown_event_time = "~";
 
-/// A replica writes the time first, so there is no need to parse the JSON.
+/// Returns the time of an event line. The time is always the first field, so there is no need to parse the JSON.
 std::string_view time_of_event(std::string_view line) {
   constexpr std::string_view prefix = R"({"time":")";
   constexpr std::size_t time_bytes = std::string_view{"2026-01-31T14:30:00.000Z"}.size();

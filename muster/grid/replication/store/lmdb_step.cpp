@@ -62,7 +62,7 @@ class table_writer {
     });
   }
 
-  /// Takes the checksum of the record with this key, if there is one, out of `digest`.
+  /// Subtracts the checksum of the record with this key from `digest`, if that record exists.
   [[nodiscard]] int subtract(std::uint64_t number, std::uint64_t& digest) {
     if (!last_key_ || number > *last_key_) return 0;
     MDB_val key = key_of(number);

@@ -15,12 +15,12 @@ namespace muster::os::lmdb {
 
 /// Writes and erases `rows`, in their order, in the tables of one generation. A *generation* is a numbered set of
 /// tables (database_format.hpp). One generation holds the current rows, and an incoming snapshot fills the next.
-/// `digest` is that generation's, and follows the writes.
-/// Unless `tree_pages` is null, it receives the number of pages of each changed table, keyed by table number.
+/// `digest` is the digest of that generation, and is updated with each write. Unless `tree_pages` is null, it receives
+/// the number of pages of each changed table, keyed by table number.
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                              std::uint64_t& digest, std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
-/// Drops the tables of every other generation.
+/// Drops the row tables of all generations except `generation`.
 [[nodiscard]] int drop_rows_except(MDB_txn* txn, std::uint64_t generation);
 
 [[nodiscard]] int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries);

@@ -53,7 +53,7 @@ constexpr std::chrono::seconds measurement_interval{1};
 /// However fast the map fills up, its usage is measured at least this many times on the way from empty to full.
 constexpr std::uint64_t measurements_per_map_fill = 32;
 
-/// Returns 0 or an errno value.
+/// Fills the file with zeros from offset `from` up to `to`. Returns 0 or an errno value.
 int write_zeros(int fd, std::uint64_t from, std::uint64_t to) noexcept {
   static constexpr std::array<std::uint8_t, 65536> zeros{};
   while (from < to) {
@@ -244,8 +244,7 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
           refused.error().code == errc::io_error) {
         return refused;
       }
-      // The rows of the replacement's earlier transactions take space that ordinary changes need; see
-      // `commit_replacement`.
+      // Drop the rows that the failed replacement has already committed, because ordinary changes need the space.
       replacement_ = {};
       static_cast<void>(drop_other_generations());
     }

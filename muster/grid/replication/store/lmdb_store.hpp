@@ -41,7 +41,8 @@ class lmdb_store final : public replication::store {
   struct options {
     std::uint64_t map_bytes = std::uint64_t{100} << 20U;
     std::uint64_t map_limit_bytes = std::uint64_t{16} << 30U;
-    /// 0 means 1/16 of `map_limit_bytes`, clamped to between 1 and 64 MiB, but at most half of `map_limit_bytes`.
+    /// The part of the map that is kept for deletions. 0 selects 1/16 of `map_limit_bytes`, clamped to between 1 and 64
+    /// MiB, but at most half of `map_limit_bytes`.
     std::uint64_t reserve_bytes = 0;
     unsigned warn_percent = 80;  ///< the first warning threshold; see `storage_watch`
     /// Receives warnings. Called on the thread that commits.
@@ -100,12 +101,13 @@ class lmdb_store final : public replication::store {
   void warn_if_shared_or_on_network(const std::vector<std::string>& foreign_tables);
   void warn(event warning, std::string_view message) const;
 
-  // `pages_needed` is an estimate for one step. `pages_end` is a position, in pages from the start of the file.
+  // In the functions below, `pages_needed` is an estimate for one commit, and `pages_end` is a position in pages from
+  // the start of the file.
 
   /// Returns MDB_MAP_FULL if the step needs the map's reserve but may not use it, because it adds more than it erases.
   [[nodiscard]] int check_room_in_map(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve);
   [[nodiscard]] int make_room_on_disk(const replication::commit& step, std::uint64_t pages_needed);
-  /// A step that adds exactly as much as it erases also counts as shrinking.
+  /// Sets `is_shrinking` if the step erases at least as many bytes as it adds.
   [[nodiscard]] int check_if_shrinking(const replication::commit& step, bool& is_shrinking);
   [[nodiscard]] int count_free_pages(std::uint64_t& out);
   /// Grows the map, within its limit, to hold `pages_end` pages. If `pages_end` is 0, any extra room will do: the
@@ -133,9 +135,9 @@ class lmdb_store final : public replication::store {
   std::uint64_t generation_;
   std::uint64_t digest_;
   bool is_copy_;
-  std::uint64_t own_last_transaction_ = 0;  ///< detects commits by other programs
+  std::uint64_t own_last_transaction_ = 0;  ///< the id of this store's last commit, to detect commits by other programs
   replacement replacement_;
-  /// Writing the replacement's rows failed. Its remaining steps are refused, so the snapshot must be sent again.
+  /// Set if writing the replacement's rows failed. Its remaining steps are refused, so the snapshot must be sent again.
   bool is_replacement_lost_ = false;
   bool has_failed_ = false;
   bool is_adopting_ = false;  ///< true while `commit_and_adopt` runs

@@ -29,7 +29,7 @@ struct page_header {
 
 /// The header of a node. The key follows it. In a leaf, the value or the number of its first overflow page comes next.
 struct node_header {
-  std::uint32_t value_bytes;  ///< in a branch, this and `flags` are the number of the child's page
+  std::uint32_t value_bytes;  ///< in a branch page, this field and `flags` together hold the child's page number
   std::uint16_t flags;
   std::uint16_t key_bytes;
 };
@@ -48,10 +48,11 @@ constexpr unsigned tree_flags_mask = 0x807e;
 constexpr unsigned tree_depth_max = 32;
 constexpr std::uint64_t page_bytes_min = 512;
 constexpr std::uint64_t page_bytes_max = 32768;
-/// LMDB does not write a page that it frees in the same commit, so an intact file may end before its last page.
+/// How many pages may be missing at the end of an intact file. LMDB does not write a page that it allocates and frees
+/// in the same commit.
 constexpr std::uint64_t unwritten_pages_max = 1U << 17U;
 
-/// `source` must be long enough.
+/// Copies a `Fields` value from `source` at `offset`. `source` must be long enough.
 template <typename Fields>
 Fields fields_at(byte_view source, std::size_t offset = 0) noexcept {
   Fields out{};
@@ -107,7 +108,7 @@ class page_reader::tree_walk {
       note("a table has no root");
     }
     if (records_ != table_.records) note("a table has {} records instead of {}", records_, table_.records);
-    // With too high a count, LMDB would later free another table's page.
+    // Check the number of overflow pages. If a record claimed too many, LMDB would later free another table's page.
     if (!is_free_list_ && overflow_pages_ != table_.overflow_pages) note("a large record has a wrong number of pages");
     if (!owner_.reads_) return owner_.reads_;
     return visitor_outcome_ ? damage_ : visitor_outcome_;
@@ -171,7 +172,7 @@ class page_reader::tree_walk {
         visit_record(number, fields, key, node->subspan(sizeof fields + key.size()));
         continue;
       }
-      if (slot != sizeof header) pass_key(number, key, /*is_separator=*/true);
+      if (slot != sizeof header) check_key_order(number, key, /*is_separator=*/true);
       visit_page(fields.value_bytes | (std::uint64_t{fields.flags} << 32U), level + 1);
     }
     if (filled_bytes + header.upper != page.size()) note("page {} is malformed", number);
@@ -185,8 +186,9 @@ class page_reader::tree_walk {
     return offset + size <= page.size() ? std::optional{page.subspan(offset, size)} : std::nullopt;
   }
 
-  /// The keys rise, except that the first key below a branch's separator may equal it.
-  void pass_key(std::uint64_t page, byte_view key, bool is_separator) {
+  /// Checks that the keys are strictly ascending. The exception is the first key after a branch's separator key, which
+  /// may equal the separator.
+  void check_key_order(std::uint64_t page, byte_view key, bool is_separator) {
     if (key.empty() || (has_integer_keys_ && key.size() != sizeof(std::uint64_t))) {
       return note("page {} has a malformed key", page);
     }
@@ -202,7 +204,7 @@ class page_reader::tree_walk {
   }
 
   void visit_record(std::uint64_t page, const node_header& fields, byte_view key, byte_view value) {
-    pass_key(page, key, /*is_separator=*/false);
+    check_key_order(page, key, /*is_separator=*/false);
     if (has_integer_keys_ && key.size() != sizeof(std::uint64_t)) return;
     record found{key, value, std::nullopt};
     if (fields.flags == overflow_node) {
@@ -297,8 +299,8 @@ result<void> page_reader::read(const tree& table, unsigned flags, const record_v
   return tree_walk{*this, header_, table, visit}.run(flags);
 }
 
-/// A record's key is the transaction that has freed some pages. Its value is their count, and their numbers in falling
-/// order.
+/// Reads and checks the list of free pages. A record's key is the transaction that freed some pages. Its value is their
+/// count, followed by their numbers in descending order.
 result<void> page_reader::read_free_list() {
   constexpr std::size_t word_bytes = sizeof(std::uint64_t);
   const auto malformed = fail(errc::corrupt, "its list of free pages is malformed");
@@ -322,7 +324,7 @@ result<void> page_reader::read_free_list() {
   for (std::uint64_t page = file_bytes_ / page_bytes(); page < is_free_.size(); ++page) {
     if (!is_free_[page]) return fail(errc::corrupt, "it is truncated: it ends before page {}", page);
   }
-  // The list must not name its own pages.
+  // Check that the pages which store the free list are not themselves listed as free.
   const auto own_pages = read(header_.free_list, MDB_INTEGERKEY, [](const record&) { return result<void>{}; });
   return own_pages && !std::exchange(met_free_page_, std::nullopt) ? result<void>{} : malformed;
 }

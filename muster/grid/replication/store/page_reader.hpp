@@ -14,7 +14,7 @@ namespace muster::os::lmdb {
 
 /// LMDB's on-disk description of one B-tree.
 struct tree {
-  std::uint32_t page_bytes;  ///< only in the tree of free pages
+  std::uint32_t page_bytes;  ///< the page size; set only in the tree of free pages
   std::uint16_t flags;
   std::uint16_t depth;
   std::uint64_t branch_pages;
@@ -33,7 +33,7 @@ struct commit_header {
   std::uint64_t address;
   std::uint64_t map_bytes;
   tree free_list;
-  tree main;  ///< its records are the named tables, unless the file has none
+  tree main;  ///< LMDB's main tree, which lists the named tables if the file has any
   std::uint64_t last_page;
   std::uint64_t transaction;
 };
@@ -43,8 +43,8 @@ struct commit_header {
 /// LMDB. It knows LMDB 0.9's format on 64-bit machines, without duplicate keys. See docs/internals/adr/0034.
 ///
 /// If another process may write the file, the caller must hold a read transaction from before `open`. All errors about
-/// damage have the code `corrupt`, and are a clause such as "page 7 is malformed". An I/O error does not show that the
-/// file is corrupt: that call and all later ones fail with `io_error`.
+/// corruption have the code `corrupt`, and their message is a clause such as "page 7 is malformed". An I/O error does
+/// not show that the file is corrupt: that call and all later ones fail with `io_error`.
 class page_reader {
  public:
   struct record {
@@ -52,20 +52,20 @@ class page_reader {
     byte_view value;
     std::optional<tree> table;  ///< set if the record is a named table
   };
-  /// The views are valid during the call. An error ends the reading.
+  /// Called for each record. The record's views are valid only during the call. Returning an error stops the read.
   using record_visitor = std::function<result<void>(const record&)>;
 
   /// Checks only what LMDB needs to open the file and begin a read transaction.
   [[nodiscard]] static result<void> check_headers(const std::filesystem::path& file);
-  /// Fails with `corrupt` if it is uncertain which commit is the last.
+  /// Opens the file at its last commit. Fails with `corrupt` if it is uncertain which commit is the last.
   [[nodiscard]] static result<page_reader> open(const std::filesystem::path& file);
 
   /// Visits all reachable records, including those after a corrupt page, and then returns the first corruption found.
   /// `flags` are those with which the table was created.
   [[nodiscard]] result<void> read(const tree& table, unsigned flags, const record_visitor& visit);
 
-  /// Fails if the list of free pages is damaged, or names a page that `read` has met. In the latter case either that
-  /// list is wrong, or a damaged pointer has led to an outdated page.
+  /// Fails if the list of free pages is corrupt, or contains a page that `read` has visited. In the latter case either
+  /// the list is wrong, or a corrupt pointer has led to an outdated page.
   [[nodiscard]] result<void> check_free_list() const;
   /// Fails if any read has had an I/O error.
   [[nodiscard]] const result<void>& check_reads() const noexcept { return reads_; }

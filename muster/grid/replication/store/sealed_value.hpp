@@ -18,7 +18,8 @@ struct sealed_value {
   byte_view content;
   std::uint64_t checksum{0};
 
-  /// Nothing if `stored` is too short. The caller compares the checksum.
+  /// Splits a stored value into its content and its checksum, without verifying the checksum. Returns nothing if
+  /// `stored` is too short.
   [[nodiscard]] static std::optional<sealed_value> split(byte_view stored) noexcept {
     if (stored.size() < checksum_bytes) return std::nullopt;
     const auto front = stored.first(stored.size() - checksum_bytes);

@@ -15,7 +15,7 @@ struct storage_usage {
   std::uint64_t used_bytes = 0;               ///< the total size of the pages in use
   std::uint64_t map_bytes = 0;                ///< the current size of the map
   std::uint64_t map_limit_bytes = 0;          ///< the size up to which the map grows
-  std::uint64_t reserved_bytes = 0;           ///< the part of that limit that is kept for deletions
+  std::uint64_t reserved_bytes = 0;           ///< the part of `map_limit_bytes` that is kept for deletions
   std::uint64_t file_bytes = 0;               ///< the data file's length; it never shrinks (a backup may be smaller)
   std::uint64_t disk_free_bytes = 0;          ///< the disk space available to unprivileged users
   std::uint64_t commits = 0;                  ///< successful commits since the store was opened

@@ -17,7 +17,8 @@ namespace muster::os {
 [[nodiscard]] result<void> mark_undecided(const std::filesystem::path& tail);
 /// Removes the marker, but not the tail. Returns whether the tail was undecided.
 [[nodiscard]] result<bool> mark_decided(const std::filesystem::path& tail);
-/// The numbers of the applied changes of an undecided tail. Empty for any other.
+/// The numbers of the changes in `tail` that an operator has applied so far. Empty if the tail has no "undecided-"
+/// marker.
 [[nodiscard]] result<std::set<std::uint64_t>> read_applied(const std::filesystem::path& tail);
 /// Records which changes of an undecided tail were applied. Once all `total` changes are applied, the tail is decided.
 [[nodiscard]] result<void> note_applied(const std::filesystem::path& tail, const std::set<std::uint64_t>& numbers,
