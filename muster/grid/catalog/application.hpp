@@ -50,9 +50,10 @@ struct application final : counted<application> {
   /// application (ownership.hpp). `owned->problems` reports the entries left out.
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
-  std::shared_ptr<const catalog::rollout> rollout;  ///< usually null; `expanded` includes its switched servers
+  /// The unfinished rollout, usually null. `expanded` has the new version of each server that the rollout has switched.
+  std::shared_ptr<const catalog::rollout> rollout;
   version_history history;
-  std::optional<update_strategy> strategy;  ///< as it is stored; `strategy_of` gives the one in effect
+  std::optional<update_strategy> strategy;  ///< the stored value; `strategy_of` returns the effective strategy
 };
 
 }  // namespace muster::catalog

@@ -239,9 +239,9 @@ struct no_op_visitor {
   }
 };
 
-/// Tells whether a change may take or free a *disputed* name. If so, `state_editor::put_applications` must decide again
-/// who owns each name. For example, a name is disputed if a stored application defines an adapter whose id is already
-/// taken. Only an earlier version of Muster accepts such a clash; see ownership.hpp.
+/// Checks whether a change may take or free a *disputed* name. If so, `state_editor::put_applications` must decide
+/// again who owns each name. For example, a name is disputed if a stored application defines an adapter whose id is
+/// already taken. Only an earlier version of Muster accepts such a clash; see ownership.hpp.
 struct dispute_visitor {
   const state& current;
   const disputed_names& disputed;

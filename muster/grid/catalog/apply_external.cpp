@@ -11,7 +11,7 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::size_t external_hosts_max = 100'000;
-/// Each change rewrites the host's whole row.
+/// The limit of instances on one host. It is low because each change rewrites the host's whole database row.
 constexpr std::size_t external_instances_max = 1024;
 constexpr std::size_t external_row_bytes_max = std::size_t{4} << 20U;
 
@@ -28,7 +28,8 @@ void insert_check(std::vector<service_check>& checks, const service_check& check
   checks.insert(std::ranges::upper_bound(checks, check.definition.id, {}, id_of), check);
 }
 
-/// The id of a check is unique on its host. Returns whether the check was there.
+/// Removes the check `id`, which is unique on its host, from the host or its instances. Returns whether the check
+/// existed.
 bool remove_check_from(host_listing& listing, std::string_view id) {
   bool was_there = has_check(listing.host.checks, id);
   erase_check(listing.host.checks, id);

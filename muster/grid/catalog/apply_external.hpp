@@ -19,7 +19,7 @@ struct change_context {
 
 [[nodiscard]] result<void> apply_external(service_tables& stored, const register_external& edit,
                                           const change_context& context, std::vector<row>& rows);
-/// Fails with `not_found` if there is nothing to remove.
+/// Removes an external host, or one of its instances or checks. Fails with `not_found` if there is nothing to remove.
 [[nodiscard]] result<void> apply_external(service_tables& stored, const deregister_external& edit,
                                           std::vector<row>& rows);
 

@@ -16,7 +16,8 @@ constexpr std::size_t instances_max = 1'000'000;
 
 enum class keeper : std::uint8_t { database, agent };
 
-/// The machine on which an instance runs. Two machines may both give `localhost` as their address.
+/// Returns the address of the machine on which an instance runs. If the instance has a loopback address, which any
+/// machine could give, the caller's address is used.
 std::string_view machine_of(const registration& record) {
   const auto is_own = [](std::string_view host) { return host == "localhost" || host == "::1" || host == "127.0.0.1"; };
   if (!is_own(record.address())) return record.address();

@@ -10,19 +10,21 @@
 
 namespace muster::catalog {
 
-/// The part of `apply` and `replay` for services. Only a proposal is checked against the rules and limits.
+/// Applies a change to service registrations, for `apply` and `replay`. Only new changes (`change_origin::proposal`)
+/// are checked against the rules and limits.
 [[nodiscard]] result<void> apply_services(state& current, const change_services& change, change_origin origin,
                                           std::uint64_t serial, std::vector<row>& rows);
 
-/// Like `apply_services`, for the registrations that an agent keeps. All ids there are the agent's own, so a
-/// registration replaces any other with its id. The checks of the host belong to a record with an empty id.
+/// Applies a change to the registrations that an agent stores. All of them belong to the agent's machine, so a
+/// registration always replaces an earlier one with the same id. The host's own checks are stored in a record with an
+/// empty id.
 [[nodiscard]] result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
                                           std::vector<row>& rows);
 
-/// Whether the edit repeats what is stored, as when a program registers again at intervals.
+/// Whether the edit would leave the stored data unchanged, as when a program periodically repeats its registration.
 [[nodiscard]] bool repeats(const service_tables& stored, const service_edit& edit);
 
-/// Ends the adapter's withdrawal, if it has one.
+/// Removes the record, if any, that excludes the adapter from lookups after a failed health check.
 void end_withdrawal(state& current, std::string_view adapter_id, std::vector<row>& rows);
 
 }  // namespace muster::catalog

@@ -73,7 +73,8 @@ struct add_application {
 struct sync_application {
   edit_stamp edit;
   std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
-  /// The application keeps its versions from now on. The master sets this when all replicas can store them.
+  /// If true, the application starts to keep a history of its versions. The master sets this once all replicas can
+  /// store such a history.
   bool begins_history{false};
   /// If not set, the application keeps its strategy. If set, the change is encoded as if `begins_history` were true.
   std::optional<update_strategy> strategy{};
@@ -98,7 +99,7 @@ struct set_rollout {
   std::shared_ptr<const rollout_record> record{};  ///< null while a replica is older than 0.6.0
 };
 
-/// Stores a step of a restart, or that a rollout is interrupted. It changes no application.
+/// Records the progress of a rolling restart, or the interruption of a rollout. No application is changed.
 struct record_rollout {
   std::shared_ptr<const rollout_record> record;
 };
@@ -116,7 +117,7 @@ using change = std::variant<add_object, update_object, remove_object, set_adapte
 /// The first release that understands this change. Returns `any_release` if all releases do, or if the change can
 /// succeed only after an earlier change that already required the newer release.
 [[nodiscard]] release version_needed_for(const change& change);
-/// Takes the update strategy out of a change, for replicas before 0.7.0.
+/// Removes the update strategy from a change, so that replicas older than 0.7.0 can decode the change.
 void omit_strategy(change& change);
 
 /// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second

@@ -178,7 +178,8 @@ class change_reader {
   std::optional<error> error_;
 };
 
-/// Returns nothing for an unknown kind. Braced initializers are evaluated from left to right.
+/// Reads the fields of a change of kind `number`, or returns nullopt for an unknown kind. The fields are read in order,
+/// because braced initializers are evaluated from left to right.
 [[nodiscard]] std::optional<change> read_change(kind number, change_reader& in) {
   switch (number) {
     case kind::add_object: return add_object{in.string(), in.proxy()};
@@ -254,8 +255,8 @@ release version_needed_for(const change& proposed) {
   if (std::holds_alternative<put_token>(proposed)) return release_with::tokens;
   if (const auto* services = std::get_if<change_services>(&proposed)) {
     if (needs_second_format(services->edit)) return release_with::second_service_format;
-    // Health updates and removals stay allowed if a replica of an old release appears. That replica can join once the
-    // last instance is gone.
+    // Only edits that add a record need the newer release. Health updates and removals stay allowed while a replica of
+    // an older release is present, so that it can join once the last instance is removed.
     const auto* judged = std::get_if<judge_adapter>(&services->edit);
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
     return withdraws || std::holds_alternative<register_instance>(services->edit) ? release_with::services

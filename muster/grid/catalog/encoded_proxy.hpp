@@ -46,7 +46,7 @@ struct proxy_view {
 
 struct ip_endpoint {
   std::uint16_t type{0};
-  std::string_view transport{};  ///< empty for an unknown type, and then there is no host or port
+  std::string_view transport{};  ///< such as "tcp"; for an unknown type, `transport`, `host` and `port` are not set
   std::string_view host{};
   std::uint32_t port{0};
 

@@ -18,8 +18,8 @@ namespace muster::catalog {
 /// it starts, and a slave loads the master's snapshot this way.
 class loader {
  public:
-  /// Fails with `corrupt` for an invalid row, and with `incompatible` for an unknown table or version. The message
-  /// names the row's table and key. The loader is unusable after an error.
+  /// Adds one database row. Fails with `corrupt` for an invalid row, and with `incompatible` for an unknown table or
+  /// version. The message names the row's table and key. The loader is unusable after an error.
   [[nodiscard]] result<void> add(std::uint8_t table, std::uint64_t key, byte_view value);
 
   /// Returns the state of all added rows and leaves the loader empty. Fails with `corrupt` if two applications have the
@@ -32,7 +32,7 @@ class loader {
   state state_;
   std::vector<std::pair<std::uint64_t, application_row>> applications_;
   std::map<std::uint64_t, std::shared_ptr<const rollout>> rollouts_;
-  std::map<std::uint64_t, version_history> histories_;  ///< like `rollouts_`, by the key of the application
+  std::map<std::uint64_t, version_history> histories_;  ///< keyed by the application's row key, like `rollouts_`
 };
 
 }  // namespace muster::catalog

@@ -8,7 +8,7 @@
 
 namespace muster::catalog {
 
-/// A record of a `persistent_map` that is only a value with a name.
+/// A pair of a name and a value, stored as a record in a `persistent_map`.
 template <typename Value>
 struct named final : counted<named<Value>> {
   named(std::string_view in_name, Value in_value) : name{in_name}, value{std::move(in_value)} {}
@@ -22,7 +22,7 @@ struct named final : counted<named<Value>> {
 template <typename Value>
 class named_map : public persistent_map<by_id<named<Value>>> {
  public:
-  /// Null if the name is missing.
+  /// Returns the value for `name`, or null if there is none.
   [[nodiscard]] const Value* get(std::string_view name) const noexcept {
     const auto* found = this->find(name);
     return found != nullptr ? &found->value : nullptr;

@@ -7,7 +7,7 @@
 namespace muster::catalog {
 
 struct ownership {
-  /// If several entries claim the same id, only the winner is listed in its `application::owned`.
+  /// The applications with `owned` filled in. If several entries claim an id, only the winner appears in an `owned`.
   std::vector<ref<application>> applications;
   disputed_names disputed;
 };

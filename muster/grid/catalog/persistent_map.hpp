@@ -50,7 +50,8 @@ class persistent_map {
   [[nodiscard]] bool empty() const noexcept { return root_ == nullptr; }
   /// Whether one map is an unchanged copy of the other. O(1).
   [[nodiscard]] bool is_same_as(const persistent_map& other) const noexcept { return root_ == other.root_; }
-  /// Null if the map is empty. With the roots, a comparison of two maps can skip their shared nodes.
+  /// The root node, or null if the map is empty. It is exposed so that a comparison of two maps can skip their shared
+  /// nodes.
   [[nodiscard]] const trie_node<record>* root() const noexcept { return root_; }
 
   /// Returns null if the key is missing. A record lives as long as any map that contains it.
@@ -79,7 +80,7 @@ class persistent_map {
 
   /// Removes the record and returns it; null if there is none.
   ref<record> erase(const key& search_key) noexcept {
-    if (find(search_key) == nullptr) return {};  // a miss must not copy the path
+    if (find(search_key) == nullptr) return {};  // Check first, so that erasing a missing key copies no shared nodes.
     const record* removed = nullptr;
     const slot rest = remove(root_, /*shift=*/0, Index::hash(search_key), search_key, removed);
     if (rest.is_node()) {
@@ -162,7 +163,8 @@ class persistent_map {
     return nullptr;
   }
 
-  /// Takes ownership of one reference each to `current` and `leaf`. Sets `leaf` to the replaced record, or to null.
+  /// Inserts `leaf` below `current`, and returns the updated node. Takes ownership of one reference each to `current`
+  /// and `leaf`. Sets `leaf` to the replaced record, or to null.
   [[nodiscard]] static node* insert(node* current, unsigned shift, std::uint64_t hash, const record*& leaf) noexcept {
     if (shift >= hash_bits) return insert_colliding(current, leaf);
     const auto bit = bit_at(hash, shift);

@@ -12,11 +12,12 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/service_instance.hpp"
 
-/// Instances of services that programs have registered. The order of all members and alternatives here is the stored
-/// format. Times are those of the master's wall clock, and only shown to people.
+/// The types for service instances that programs have registered. Do not reorder members or variant alternatives,
+/// because their order defines the stored format. Times come from the master's wall clock, and are used only for
+/// display.
 namespace muster::catalog {
 
-/// From best to worst.
+/// A health status. The values are ordered from best to worst.
 enum class health : std::uint8_t { passing, warning, critical };
 inline constexpr auto health_names = std::to_array<std::string_view>({"passing", "warning", "critical"});
 [[nodiscard]] constexpr std::string_view to_string(health value) {
@@ -24,8 +25,10 @@ inline constexpr auto health_names = std::to_array<std::string_view>({"passing",
 }
 [[nodiscard]] std::optional<health> parse_health(std::string_view name);
 
-/// A check of the kind `maintenance` is always critical. Muster neither runs nor times an `external` one: its status is
-/// what was last written to the catalog. A `script` exists only at its agent; see `without_request`.
+/// The kinds of health check. Three kinds are special:
+/// - A `maintenance` check is always critical.
+/// - An `external` check never runs or expires. Its status is the one last written to the catalog.
+/// - A `script` check exists only at its agent; see `without_request`.
 enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance, grpc, external, script };
 inline constexpr auto check_kind_names =
     std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance", "grpc", "external", "script"});
@@ -35,7 +38,9 @@ inline constexpr auto check_kind_names =
 
 /// Where a check was registered from. The origin determines which addresses the master may contact for the check.
 struct check_origin {
-  std::string address{};  ///< empty if a proxy hides it; `replica NAME` for a check that this replica runs
+  /// The address of the caller that registered the check, or empty if a proxy hides it. It is `replica NAME` for a
+  /// check that the named replica runs.
+  std::string address{};
   /// The host name of the replica or agent that received the check, if the caller ran on that machine.
   std::string machine{};
 
@@ -44,7 +49,7 @@ struct check_origin {
 
 /// The part of a check that only an agent can have. It stays on that agent's disk: no message and no export carries it.
 struct agent_only_fields {
-  std::vector<std::string> command{};  ///< of a script
+  std::vector<std::string> command{};  ///< the program and arguments of a script check
   std::string tls_server_name{};
   bool has_tls_over_tcp{false};
 
@@ -56,12 +61,12 @@ struct check_definition {
   std::string name{};
   std::string notes{};
   check_kind kind{check_kind::ttl};
-  std::int64_t interval_ms{0};      ///< for a TTL check, the TTL
-  std::int64_t remove_after_ms{0};  ///< 0: a critical instance stays
+  std::int64_t interval_ms{0};      ///< the time between two runs, or the TTL of a TTL check
+  std::int64_t remove_after_ms{0};  ///< an instance that is critical for this long is removed; 0 means never
 
-  // For the checks that the master runs.
+  // The remaining members apply only to checks that Muster runs, such as HTTP, TCP and gRPC checks.
   std::string target{};        ///< a URL, `HOST:PORT`, or `grpc:HOST:PORT/SERVICE`
-  std::int64_t timeout_ms{0};  ///< 0: the default
+  std::int64_t timeout_ms{0};  ///< 0 selects the default timeout
   std::uint16_t successes_before_passing{0};
   std::uint16_t failures_before_warning{0};
   std::uint16_t failures_before_critical{0};
@@ -79,7 +84,7 @@ struct check_definition {
 struct check_result {
   health status{health::critical};
   std::string output{};   ///< the output at the time when the status last changed
-  bool is_initial{true};  ///< the check has neither run, nor been renewed, nor expired
+  bool is_initial{true};  ///< true until the check first runs, is renewed or expires
 
   friend bool operator==(const check_result&, const check_result&) = default;
 };
@@ -102,11 +107,12 @@ struct tagged_address {
 };
 
 struct registration {
-  service_instance instance{};  ///< its id is unique in the database, or on its host; an empty address means `caller`
+  /// The instance's id is unique in the database, or on its host. If its address is empty, `caller` is used instead.
+  service_instance instance{};
   std::string caller{};
   std::uint16_t passing_weight{1};
   std::uint16_t warning_weight{1};
-  bool allows_tag_override{false};  ///< Consul's clients read it back; it has no effect
+  bool allows_tag_override{false};  ///< has no effect; stored only because Consul's clients read it back
   std::vector<service_check> checks{};
   std::int64_t since_ms{0};  ///< when the health last changed
   std::map<std::string, tagged_address> tagged_addresses{};
@@ -115,14 +121,15 @@ struct registration {
     return instance.address.empty() ? caller : instance.address;
   }
   [[nodiscard]] const service_check* find_check(std::string_view id) const noexcept;
-  /// Null if there is no check.
+  /// The check with the worst status, or null if the instance has no checks.
   [[nodiscard]] const service_check* worst_check() const noexcept { return worst_of(checks); }
   [[nodiscard]] health status() const noexcept { return checks.empty() ? health::passing : worst_check()->last.status; }
 
   friend bool operator==(const registration&, const registration&) = default;
 };
 
-/// An `external` host was written to the catalog. The others run an agent, and a `server` also runs a replica.
+/// What a host runs: an `external` host has no agent and was registered directly in the catalog, an `agent` runs an
+/// agent, and a `server` runs an agent and a replica.
 enum class host_role : std::uint8_t { external, agent, server };
 inline constexpr auto host_role_names = std::to_array<std::string_view>({"external", "agent", "server"});
 [[nodiscard]] constexpr std::string_view to_string(host_role value) {
@@ -153,7 +160,7 @@ struct host_listing {
 /// Adds or updates an instance. Checks whose ids already exist keep their results.
 struct register_instance {
   registration wanted{};
-  bool replaces_checks{false};  ///< otherwise the instance's other checks stay
+  bool replaces_checks{false};  ///< if false, existing checks that `wanted` omits are kept
 };
 struct deregister_instance {
   std::string id{};
@@ -172,13 +179,15 @@ struct report_check {
   std::string output{};
 };
 struct set_maintenance {
-  std::string instance{};               ///< empty for the host
-  std::optional<std::string> reason{};  ///< without one, the maintenance ends
+  std::string instance{};               ///< the instance's id, or empty for the whole host
+  std::optional<std::string> reason{};  ///< a value begins maintenance, and nullopt ends it
 };
 
-/// A `dead` adapter is withdrawn from its group's answers, and one that is `gone` is removed.
+/// The result of checking a dynamic adapter. A `dead` adapter is excluded from lookups of its replica group, and a
+/// `gone` adapter is removed.
 enum class adapter_verdict : std::uint8_t { alive, dead, gone };
-/// The master's check of a dynamic adapter. It is refused if the adapter has registered again meanwhile.
+/// Records the result of the master's health check of a dynamic adapter. The edit is rejected if the adapter has
+/// registered a different proxy since the check.
 struct judge_adapter {
   std::string id{};
   bytes proxy{};
@@ -189,11 +198,11 @@ struct judge_adapter {
 /// Adds or updates an external host, and at most one of its instances. Existing checks that the edit omits are kept.
 struct register_external {
   catalog::host host{};
-  bool keeps_host{false};  ///< a host that exists stays as it is
+  bool keeps_host{false};  ///< if true, `host` does not overwrite an existing host
   std::optional<registration> instance{};
   std::vector<put_check> checks{};
 };
-/// Removes the instance, or else the check, or else the whole host.
+/// Removes `instance` from an external host if it is set, or else `check` if that is set, or else the whole host.
 struct deregister_external {
   std::string host{};
   std::string instance{};
@@ -214,7 +223,7 @@ struct change_services {
 
 /// A readable summary of an edit, for command output and the event log.
 struct edit_summary {
-  std::string_view action;  ///< a literal
+  std::string_view action;  ///< points to a string literal, such as "register_instance"
   std::string subject;
   std::string detail{};
 };

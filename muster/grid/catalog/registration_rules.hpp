@@ -15,10 +15,10 @@ inline constexpr std::size_t check_output_bytes_max = 4096;
 inline constexpr std::int64_t check_interval_ms_min = 100;
 inline constexpr std::size_t agent_instances_max = 10'000;
 
-/// These fail with `invalid_argument`.
+/// Validates an instance or a host against the rules and limits. Fails with `invalid_argument`.
 [[nodiscard]] result<void> check_rules(const registration& wanted);
 [[nodiscard]] result<void> check_rules(const host& wanted);
-/// `instance_id` is empty for the checks of an agent's host.
+/// Validates a list of health checks. `instance_id` is empty if they belong to an agent's host.
 [[nodiscard]] result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id);
 
 /// The most checks that an instance or an external host may have, not counting its maintenance check.
@@ -29,10 +29,11 @@ inline constexpr std::size_t machine_checks_max = 256;
 /// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.
 [[nodiscard]] std::string maintenance_id_of(std::string_view instance_id);
 
-/// The check as other machines may see it: without the headers, the body and the query, which may hold secrets. A
-/// script becomes an external check, because released programs know no other kind for it.
+/// Returns a copy of the check that is safe to send to other machines: without the HTTP headers, body and query, which
+/// may hold secrets. A script check becomes an `external` check, because older releases do not know the kind `script`.
 [[nodiscard]] service_check without_request(const service_check& check);
-/// The name of the check's kind, as it was before `without_request`.
+/// The name of the check's kind. Returns "script" even if `without_request` has turned a script check into an
+/// `external` one.
 [[nodiscard]] std::string_view kind_name_of(const check_definition& check);
 
 /// Converts arbitrary bytes into a check's output: escapes invalid UTF-8, and truncates to `check_output_bytes_max`.

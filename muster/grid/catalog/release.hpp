@@ -7,7 +7,7 @@
 
 namespace muster::catalog {
 
-/// A version of Muster without its patch number, on which no feature depends.
+/// A version of Muster. The patch number is omitted, because no feature depends on it.
 struct release {
   std::uint32_t major{0};
   std::uint32_t minor{0};
@@ -52,7 +52,7 @@ inline constexpr release reads_at_master{0, 4};
 inline constexpr release allow_down{0, 5};
 inline constexpr release application_versions{0, 5};
 inline constexpr release environment_files{0, 5};
-inline constexpr release missing_change_reports{0, 5};  ///< a node tells a replica which changes it lacks
+inline constexpr release missing_change_reports{0, 5};  ///< a node reports the changes that a replica is missing
 inline constexpr release revocations{0, 5};
 inline constexpr release stable_time{0, 5};
 inline constexpr release state_check_on_reload{0, 5};

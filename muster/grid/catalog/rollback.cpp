@@ -14,14 +14,16 @@ namespace {
 
 using descriptor::count_copies;
 
-/// The descriptor whose copies a rollback to version `number` uses. It belongs to that version or a later one.
+/// Returns the descriptor from which a rollback to version `number` takes the number and placement of copies. That is
+/// the current descriptor, unless an update since `number` removed copies because `--copies` was omitted.
 IceGrid::ApplicationDescriptor source_of_copies(const application& stored, std::uint64_t number) {
   auto later = stored.info->descriptor;
   for (auto version = versions_of(stored).back().number; version > number; --version) {
     auto earlier = descriptor_of(stored, version - 1);
     if (!earlier || !descriptor::has_copies(*earlier)) break;
     if (descriptor::has_dropped_copies(later)) return *earlier;
-    if (count_copies(*earlier) != count_copies(later)) break;  // an operator has chosen that number
+    // Keep the current copies, because an operator changed their number on purpose.
+    if (count_copies(*earlier) != count_copies(later)) break;
     later = *std::move(earlier);
   }
   return stored.info->descriptor;

@@ -7,17 +7,21 @@
 
 namespace muster::catalog {
 
-/// The strategy in effect. Releases before 0.7.0 store none; their applications have the default times, and use
-/// start-first if their last update did.
+/// Returns the application's effective update strategy. An application stored before 0.7.0 has none. It gets the
+/// default delay and stable time, and uses start-first if its last update did.
 [[nodiscard]] update_strategy strategy_of(const application& stored);
 /// Whether `strategy` need not be stored: it is the default, and `strategy_of` would return it anyway once `target` is
 /// deployed. `stored` is null for a new application.
 [[nodiscard]] bool is_implied(const update_strategy& strategy, const application* stored,
                               const IceGrid::ApplicationDescriptor& target);
 
-/// Chooses the server ids of the copies in `wanted`. They keep the ids in `stored`, unless old and new copies must run
-/// side by side: `starts_first` is set, there is no fixed port, and the update needs new processes. Does nothing unless
-/// both descriptors have copies.
+/// Chooses the server ids for the `muster run` copies in `wanted`. They normally keep the ids in `stored`. They get the
+/// alternate ids, so that old and new copies can run side by side, if all of these hold:
+/// - `starts_first` is set.
+/// - The program has no fixed port.
+/// - The update needs new processes.
+///
+/// Does nothing unless both descriptors were made by `muster run`.
 void choose_ids(const application& stored, bool starts_first, IceGrid::ApplicationDescriptor& wanted);
 
 /// The descriptor that rolls the application back to version `number`. A program of `muster run` keeps its current

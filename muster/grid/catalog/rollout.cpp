@@ -85,7 +85,7 @@ descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored,
   for (std::size_t i = 0; i < rolling->switched; ++i) switched.insert(rolling->steps[i].server);
   std::erase_if(out.servers, [&](const auto& server) { return switched.contains(server.id); });
   std::erase_if(out.adapters, [&](const auto& entry) { return switched.contains(entry.server); });
-  out.warnings.clear();  // each step would log them again
+  out.warnings.clear();  // otherwise each step of the rollout would log the same warnings again
 
   const auto target = descriptor::expand_application(*rolling->target);
   for (const auto& server : target.servers) {

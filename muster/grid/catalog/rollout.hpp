@@ -13,36 +13,38 @@
 
 namespace muster::catalog {
 
-/// An update of an application that reaches its servers one at a time. Until it ends, the application keeps its
-/// descriptor, and only the *switched* servers follow `target`.
+/// A rolling update, which updates an application's servers one at a time. Until it ends, the application keeps its old
+/// descriptor, and only the servers updated so far (the *switched* servers) use `target`.
 struct rollout {
   struct step {
     std::string server;
-    bool was_running{false};  ///< when the rollout began
+    bool was_running{false};  ///< whether the server was running when the rollout began
   };
 
-  std::shared_ptr<const IceGrid::ApplicationDescriptor> target{};  ///< never null
-  duration delay{};                           ///< the time between withdrawing a server from discovery and stopping it
-  std::vector<step> steps{};                  ///< the added and changed servers
-  std::size_t switched{0};                    ///< how many of `steps` are switched, counted from the first
-  std::string failure{};                      ///< why the rollout is being undone; empty while it goes forward
-  duration stable_time{};                     ///< how long each switched server must stay healthy
-  std::optional<update_strategy> strategy{};  ///< if set, the application gets it together with `target`
+  std::shared_ptr<const IceGrid::ApplicationDescriptor> target{};  ///< the new descriptor; never null
+  duration delay{};           ///< the time between withdrawing a server from discovery and stopping it
+  std::vector<step> steps{};  ///< the added and changed servers
+  std::size_t switched{0};    ///< the first `switched` servers in `steps` use the new descriptor
+  std::string failure{};      ///< why the rollout is being undone; empty while it goes forward
+  duration stable_time{};     ///< how long each switched server must stay healthy
+  /// If set, it becomes the application's strategy when the rollout completes.
+  std::optional<update_strategy> strategy{};
 };
 
-/// The first byte is the version of the format.
+/// Encodes a rollout. The first byte is the version of the format.
 [[nodiscard]] bytes encode(const rollout& value);
-/// Fails with `corrupt` or `incompatible`. Any input is safe.
+/// Decodes a rollout, even from untrusted input. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<std::shared_ptr<const rollout>> decode_rollout(byte_view input);
 
-/// The entries that are in effect. `rolling` may be null.
+/// Expands an application during a rollout: servers that are already switched come from the rollout's target, and the
+/// others from `stored`. If `rolling` is null, expands only `stored`.
 [[nodiscard]] descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored, const rollout* rolling);
 
-/// Fails with `conflict` if an adapter id or an object moves to another server or group. During the rollout, both or
-/// neither of them would have it.
+/// Checks that an update can be rolled out one server at a time. Fails with `conflict` if an adapter id or an object
+/// moves to another server or group, because it would then have two owners or none during the rollout.
 [[nodiscard]] result<void> check_can_roll(const descriptor::contents& before, const descriptor::contents& after);
 
-/// Such as "2 of 3 servers have the new descriptor".
+/// Describes the progress, for example "2 of 3 servers have the new descriptor".
 [[nodiscard]] std::string progress_text(const rollout& value);
 
 }  // namespace muster::catalog

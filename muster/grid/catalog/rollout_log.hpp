@@ -12,12 +12,12 @@
 
 namespace muster::catalog {
 
-/// The numeric values of these two enums are stored. An `undo` reverts an update that a new master has completed on its
-/// own after a failover.
+/// The kind and the stage of a rollout. Their numeric values are stored, so they must not change. An `undo` reverts an
+/// update that a new master has completed on its own after a failover.
 enum class rollout_kind : std::uint8_t { update, rollback, restart, undo };
 enum class rollout_stage : std::uint8_t {
   running,      ///< the master drives the rollout, and a new master continues it
-  interrupted,  ///< until an operator resumes or undoes it
+  interrupted,  ///< paused until an operator resumes or undoes the rollout
   complete,
   failed,
 };
@@ -38,15 +38,16 @@ struct rollout_record {
   rollout_kind kind{};
   rollout_stage stage{};
   std::vector<std::string> applications{};  ///< only a restart has more than one
-  std::int32_t revision{0};                 ///< of the application, before the rollout
+  std::int32_t revision{0};                 ///< the application's revision before the rollout
   std::string user{};
   std::int64_t begun_ms{0};
-  std::uint64_t term{0};  ///< of the master that has stored this
+  std::uint64_t term{0};  ///< the term of the master that stored this record
   bool was_taken_over{false};
   bool allows_down_nodes{false};
   bool is_undo_asked{false};
-  std::vector<std::string> left_out{};  ///< servers whose nodes could not take their steps
-  // These members are as in `rollout`. A restart cannot be rolled back, so its first failure ends it.
+  std::vector<std::string> left_out{};  ///< servers that were skipped because their nodes were unavailable
+  // The following members have the same meaning as in `rollout`. A restart cannot be rolled back, so its first failure
+  // ends it.
   duration delay{};
   duration stable_time{};
   std::vector<step> steps{};
@@ -65,36 +66,40 @@ struct logged_rollout {
   std::shared_ptr<const rollout_record> content{};
   std::uint64_t row_key{0};
 };
-/// The unfinished rollouts and the last ended ones, by their ids.
+/// All unfinished rollouts and the most recent finished ones, keyed by id.
 using rollout_log = named_map<logged_rollout>;
-/// Every replica applies this limit by itself, so it is part of the format.
+/// How many finished rollouts the log keeps. Each replica prunes its own log, so changing this value would make
+/// replicas diverge.
 inline constexpr std::size_t ended_rollouts_max = 100;
 
 /// The log's records, oldest first.
 [[nodiscard]] std::vector<logged_rollout> in_order(const rollout_log& log);
 /// The application's last rollout that is not a restart. Null if there is none.
 [[nodiscard]] const rollout_record* last_update_of(const rollout_log& log, std::string_view application);
-/// The record of the application's unfinished update. Null if there is none, as when a replica was older than 0.6.0.
+/// The record of the application's unfinished update. Null if there is none, or if no record was stored because a
+/// replica was older than 0.6.0.
 [[nodiscard]] const rollout_record* open_update_of(const rollout_log& log, std::string_view application);
-/// The record of the application's unfinished update, built from its `rollout` if none is stored. Without an update,
-/// the record of an unfinished restart of its servers.
+/// Returns the record of the application's unfinished update. If no record is stored, builds one from `stored.rollout`.
+/// If there is no such update, returns the record of an unfinished restart of the application's servers, if any.
 [[nodiscard]] std::optional<rollout_record> unfinished_record(const rollout_log& log, const application& stored);
-/// The target and the strategy of `update`, with the progress of `record`.
+/// Returns a rollout that has the target and the strategy of `update`, and the progress of `record`.
 [[nodiscard]] std::shared_ptr<const rollout> with_progress(const rollout& update, const rollout_record& record);
 
 void put_record(rollout_log& log, std::shared_ptr<const rollout_record> record, std::uint64_t serial,
                 std::vector<row>& rows);
-/// Marks the open record as complete or failed. Call it for the change that ends the rollout of `before`.
+/// Marks the record of the application's unfinished update as complete or failed. `before` and `after` are the
+/// application before and after the change that ends the rollout.
 void end_record(rollout_log& log, const application& before, const application& after, std::vector<row>& rows);
-/// Call it when the application is removed, because its records may hold its secrets.
+/// Erases an application's rollout records, except for unfinished restarts. Call this when the application is removed,
+/// because the records may contain its secrets.
 void erase_records(rollout_log& log, std::string_view application, std::vector<row>& rows);
 
 [[nodiscard]] bytes encode(const rollout_record& record);
-/// Fails with `corrupt` or `incompatible`. Any input is safe.
+/// Decodes a rollout's record, even from untrusted input. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<std::shared_ptr<const rollout_record>> decode_rollout_record(byte_view input);
 [[nodiscard]] row row_of(const logged_rollout& entry);
 
-/// Such as "2 of 3 servers are restarted".
+/// Describes the progress, for example "2 of 3 servers are restarted".
 [[nodiscard]] std::string progress_text(const rollout_record& record);
 
 }  // namespace muster::catalog

@@ -21,8 +21,8 @@ enum class table : std::uint8_t {
   versions = 9,
   rollout_log = 10
 };
-/// Code that must cover all stored data loops over this list and switches without a default. So the compiler shows
-/// each place that a new table needs.
+/// All tables. Code that must cover all stored data loops over this list and uses a `switch` without `default`, so that
+/// the compiler flags each place that must handle a new table.
 inline constexpr std::array tables{table::objects,   table::adapters,    table::applications,   table::rollouts,
                                    table::instances, table::withdrawals, table::external_hosts, table::tokens,
                                    table::versions,  table::rollout_log};

@@ -24,7 +24,7 @@ namespace muster::catalog {
 [[nodiscard]] row row_of(const object& record);
 [[nodiscard]] row row_of(const adapter& record);
 [[nodiscard]] row row_of(const application& record);
-/// The application must have a rollout.
+/// Encodes the application's rollout, which must exist, as a database row.
 [[nodiscard]] row rollout_row_of(const application& record);
 
 /// The row that erases a record.
@@ -35,7 +35,7 @@ struct application_row {
   std::optional<update_strategy> strategy;
 };
 
-/// The decoded values of other rows. The members point into the encoded bytes.
+/// The decoded rows of an object and of an adapter. The members point into the encoded bytes.
 struct object_row {
   std::string_view type;
   byte_view proxy;  ///< known to be well formed
@@ -45,7 +45,8 @@ struct adapter_row {
   std::string_view replica_group;
   byte_view proxy;  ///< known to be well formed
 };
-/// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for an unknown version.
+/// These functions decode a row's value. They fail with `corrupt` for malformed bytes, and with `incompatible` for an
+/// unknown version.
 [[nodiscard]] result<object_row> read_object_row(byte_view value);
 [[nodiscard]] result<adapter_row> read_adapter_row(byte_view value);
 [[nodiscard]] result<application_row> read_application_row(byte_view value);

@@ -26,7 +26,8 @@ row_cursor::row_cursor(state snapshot)
       application_{state_.applications().begin()},
       rollout_{state_.applications().begin()} {
   for (const auto& one : state_.objects()) {
-    if (!one.is_deployed()) objects_.emplace_back(one.row_key(), &one);  // otherwise it is in its application's row
+    // A deployed object has no row of its own: it is part of its application's row.
+    if (!one.is_deployed()) objects_.emplace_back(one.row_key(), &one);
   }
   for (const auto& one : state_.adapters()) adapters_.emplace_back(one.row_key(), &one);
   for (const auto& application : state_.applications()) {

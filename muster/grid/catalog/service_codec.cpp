@@ -7,8 +7,8 @@
 namespace muster::catalog {
 namespace {
 
-/// The second format adds tagged addresses, checks of gRPC, and external hosts. The third adds `agent_only_fields`, and
-/// is used only on an agent's disk.
+/// The versions of the encoding of service records. The second format adds tagged addresses, gRPC checks, and external
+/// hosts. The third adds `agent_only_fields`, and is used only on an agent's disk.
 enum class service_format : std::uint8_t { first = 1, second = 2, third = 3 };
 
 using tagged_addresses = std::map<std::string, tagged_address>;

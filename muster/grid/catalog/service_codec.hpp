@@ -4,7 +4,8 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
 
-/// Each encoding begins with its version. Decoding fails with `corrupt` or `incompatible`.
+/// These functions encode service records and edits. Each encoding begins with its format version. The `decode_*`
+/// functions below fail with `corrupt` or `incompatible`.
 namespace muster::catalog {
 
 [[nodiscard]] row row_of(const stored_registration& record);
@@ -14,7 +15,7 @@ namespace muster::catalog {
 /// Whether the edit uses a feature that Muster 0.2 lacks. All other edits are written in the format that 0.2 reads.
 [[nodiscard]] bool needs_second_format(const service_edit& edit);
 
-/// The instances in the result are sorted by id.
+/// Converts a host to a listing, in which the instances are sorted by id.
 [[nodiscard]] host_listing listing_of(const hosted& content);
 [[nodiscard]] hosted hosted_of(host_listing listing);
 

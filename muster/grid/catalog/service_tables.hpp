@@ -22,13 +22,14 @@ struct hosted {
   named_map<stored_registration> instances{};
 };
 
-/// An external host and its instances share one row.
+/// An external host (one without an agent) and its instances, which are stored together in one row.
 struct stored_host {
   hosted content;
   std::uint64_t row_key{0};
 };
 
-/// A dynamic adapter that the master cannot reach. Its row has the key of the adapter's row.
+/// Records that a dynamic adapter is excluded from its group's lookups, because the master cannot reach it. The
+/// record's row has the same key as the adapter's row.
 struct withdrawal {
   std::string adapter{};
   std::string reason{};
@@ -42,7 +43,7 @@ struct service_tables {
   named_map<withdrawal> withdrawals;  ///< by adapter id; the adapter always exists
   named_map<stored_host> external_hosts;
 
-  /// These return null if there is none.
+  /// Find an instance by its own id, or by the id of one of its checks. Both return null if there is no such instance.
   [[nodiscard]] const registration* find_instance(std::string_view id) const noexcept;
   [[nodiscard]] const registration* find_owner_of_check(std::string_view check_id) const noexcept;
 

@@ -91,8 +91,9 @@ class state {
   [[nodiscard]] const token_map& tokens() const noexcept { return tokens_; }
   [[nodiscard]] const rollout_log& rollouts() const noexcept { return rollouts_; }
 
-  /// Null if no name is disputed. This version of Muster refuses a change that would cause a dispute. But an earlier
-  /// version did not check the ids in templates, so the applications that it stored may clash.
+  /// The names on which stored definitions clash, or null if there are none. This version of Muster rejects a change
+  /// that would cause a clash. But an earlier version did not check the ids in templates, so the applications that it
+  /// stored may clash.
   [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
 
   /// Compares all records and their row keys, in O(N). Replicas that applied the same changes must have equal states.

@@ -26,7 +26,7 @@ struct stored_token {
 /// The tokens, keyed by their hashes.
 using token_map = named_map<stored_token>;
 
-/// Fails with `already_exists` if another token has the name or the hash.
+/// Adds a token. Fails with `already_exists` if another token has the name or the hash.
 struct put_token {
   access_token token{};
 };
@@ -38,11 +38,11 @@ struct remove_token {
                                        std::vector<row>& rows);
 [[nodiscard]] result<void> apply_token(token_map& stored, const remove_token& change, std::vector<row>& rows);
 
-/// Sorted by name.
+/// Returns all tokens, sorted by name.
 [[nodiscard]] std::vector<access_token> list_of(const token_map& stored);
 
 [[nodiscard]] row row_of(const stored_token& record);
-/// Fails with `corrupt` or `incompatible`.
+/// Decodes a token's row. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<access_token> decode_token(byte_view input);
 
 }  // namespace muster::catalog

@@ -63,7 +63,7 @@ class trie_node {
  public:
   using slot = trie_slot<Record>;
 
-  /// Creates a node with `slots` empty slots and one reference. If memory runs out, the process ends, because a
+  /// Creates a node with `slots` empty slots and one reference. If memory runs out, the process terminates, because a
   /// half-applied change would be worse.
   [[nodiscard]] static trie_node* make(std::uint32_t bitmap, std::size_t slots, std::size_t records) noexcept {
     // glibc's allocator gives blocks of 16 * n + 8 usable bytes, which fit the header and an odd number of slots. So

@@ -11,7 +11,7 @@ namespace muster::catalog {
 /// versions.
 struct update_strategy {
   bool starts_first{false};                 ///< new copies start before the old ones stop, unless their port is fixed
-  duration delay{std::chrono::seconds{1}};  ///< the time between withdrawing a server and stopping it
+  duration delay{std::chrono::seconds{1}};  ///< the time between removing a server from discovery and stopping it
   duration stable_time{};                   ///< how long each new server must stay healthy
 
   friend bool operator==(const update_strategy&, const update_strategy&) = default;

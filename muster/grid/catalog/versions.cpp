@@ -36,7 +36,9 @@ version_history history_after(const application& before, const sync_application&
   former_version replaced{.row_key = serial, .application_key = before.row_key};
   if (encoded == descriptor::encode(descriptor::with_copies_of(before.info->descriptor, *change.descriptor))) {
     if (!out.empty()) return out;
-    replaced.replaced = current.deployed;  // saved here, because this change overwrites the application's stamp
+    // This change creates no version, but overwrites the application's last editor and time. So save those in a record
+    // for version 0.
+    replaced.replaced = current.deployed;
   } else {
     replaced.number = current.number;
     replaced.deployed = current.deployed;

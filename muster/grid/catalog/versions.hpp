@@ -10,23 +10,23 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/row.hpp"
 
-/// The versions of an application. Each change of its descriptor makes one, unless only the copies of `muster run`
-/// change. See docs/internals/adr/0042-a-change-keeps-the-version-that-it-replaces.md.
+/// The versions of an application. Each change of its descriptor creates a version, unless it changes only the number
+/// or placement of `muster run` copies. See docs/internals/adr/0042-a-change-keeps-the-version-that-it-replaces.md.
 namespace muster::catalog {
 
-/// The most versions that are kept, including the current one. Every replica applies these limits by itself, so they
-/// are part of the format.
+/// How many versions of an application are kept, including the current one. Each replica prunes its own history, so
+/// changing this limit or the next would make replicas diverge.
 inline constexpr std::size_t versions_max = 10;
 /// The limit for the total encoded size of an application's former descriptors.
 inline constexpr std::size_t former_descriptor_bytes_max = std::size_t{4} << 20U;
 
-/// A version that another one has replaced.
+/// An earlier version of an application, kept in its history.
 struct former_version {
   std::uint64_t row_key{0};
   std::uint64_t application_key{0};
   std::uint64_t number{0};
   edit_stamp deployed{};
-  edit_stamp replaced{};  ///< the deployment of the next version
+  edit_stamp replaced{};  ///< who deployed the next version, and when
   /// The encoded descriptor. Empty if it is too large to keep, and for version 0, which only records who has deployed
   /// version 1.
   bytes descriptor{};
@@ -45,11 +45,11 @@ void append_history_rows(const version_history& before, const version_history& a
 
 /// The versions whose descriptors are kept, the oldest first. The last one is the current one.
 [[nodiscard]] std::vector<version> versions_of(const application& stored);
-/// Fails with `not_found` unless `versions_of` has the number.
+/// Returns the descriptor of version `number`. Fails with `not_found` if that version is not kept.
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> descriptor_of(const application& stored, std::uint64_t number);
 
 [[nodiscard]] row row_of(const former_version& record);
-/// Fails with `corrupt` or `incompatible`.
+/// Decodes the row of an earlier version. Fails with `corrupt` or `incompatible`.
 [[nodiscard]] result<former_version> read_version_row(std::uint64_t key, byte_view value);
 
 }  // namespace muster::catalog

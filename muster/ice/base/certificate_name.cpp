@@ -68,7 +68,8 @@ std::shared_ptr<IceSSL::ConnectionInfo> tls_connection_info(const Ice::Connectio
   return nullptr;
 }
 
-// With `IceSSL.VerifyPeer=0`, Ice keeps a connection whose certificate no trusted authority has signed.
+// Whether a trusted CA has signed the peer's certificate. This check is needed because Ice accepts unverified
+// certificates if `IceSSL.VerifyPeer` is 0.
 bool is_verified(const Ice::ConnectionPtr& connection) {
   try {
     const auto tls = tls_connection_info(connection);

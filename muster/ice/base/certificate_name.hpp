@@ -40,7 +40,8 @@ namespace muster::ice {
 /// Whether `Muster.Tls.RequireRoles` is set.
 [[nodiscard]] bool requires_roles(const Ice::Communicator& communicator);
 
-/// A replica's certificate needs the role (OU) `server`. A node's needs `server` or `agent`.
+/// The kind of peer whose certificate is checked. A replica needs the role (OU) `server`, and a node needs `server` or
+/// `agent`.
 enum class peer_kind : std::uint8_t { node, replica };
 
 /// Checks that the peer's certificate is verified, has a role for that kind of peer, and has `claimed_name` as its CN.

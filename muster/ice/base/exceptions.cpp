@@ -12,7 +12,8 @@ namespace muster::ice {
 
 namespace {
 
-// Derived exceptions come before their bases, because the first matching handler is used.
+// Maps an exception to an error code. Derived exceptions come before their bases, because the first matching handler is
+// used.
 errc code_of(const std::exception_ptr& exception) {
   try {
     std::rethrow_exception(exception);

@@ -19,8 +19,8 @@ namespace muster::ice {
 
 /// Sets `Ice.Plugin.IceSSL` so that Ice loads the TLS plug-in, if `is_needed` is true or an `IceSSL.` property is set.
 /// An existing value is kept, except "1", which works only in Ice for scripting languages. "1" is replaced with the
-/// plug-in's C++ entry point, even if `is_needed` is false and no `IceSSL.` property is set. If the plug-in is
-/// loaded, `IceSSL.VerifyDepthMax` gets our default.
+/// plug-in's C++ entry point, even if `is_needed` is false and no `IceSSL.` property is set. If the plug-in is loaded,
+/// `IceSSL.VerifyDepthMax` gets Muster's default.
 void configure_tls_plugin(config::property_map& properties, bool is_needed);
 
 /// OpenSSL's context with this process's certificate; null without the plug-in IceSSL.

@@ -16,7 +16,7 @@
 namespace muster::ice {
 
 /// The outgoing connections of one `cluster::channel` (a kind of traffic), with one `cluster_link` for each peer's
-/// address. The links share a communicator that no other channel uses. Thread-safe. Internal to this folder.
+/// address. The links share a communicator that no other channel uses. Thread-safe. Internal to this directory.
 class channel_links final : public std::enable_shared_from_this<channel_links> {
  public:
   channel_links(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
@@ -38,7 +38,8 @@ class channel_links final : public std::enable_shared_from_this<channel_links> {
 
  private:
   [[nodiscard]] std::shared_ptr<cluster_link> find(const std::string& address) const;
-  /// Null if the address is malformed, or if its use of TLS differs from that of this node.
+  /// Returns the link for `address`, creating it if necessary. Returns null if the address is malformed, or if only one
+  /// of the address and this node uses TLS.
   [[nodiscard]] std::shared_ptr<cluster_link> find_or_make(const std::string& address);
   [[nodiscard]] std::vector<std::shared_ptr<cluster_link>> all_links() const;
   void handle_idle(const std::shared_ptr<cluster_link>& link);

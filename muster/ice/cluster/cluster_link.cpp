@@ -42,8 +42,8 @@ cluster::dial_plan::failure dial_failure_of(const std::exception_ptr& exception)
   }
 }
 
-/// Tells whether an attempt to connect has failed because of a certificate. Ice's exception alone does not show that
-/// the peer has rejected ours.
+/// Watches a TLS handshake, to detect whether a connection failed because of a certificate. Ice's exception alone does
+/// not show that the peer has rejected this node's certificate.
 class handshake_watch {
  public:
   explicit handshake_watch(const config::endpoint_text& endpoint)

@@ -27,7 +27,7 @@ inline constexpr std::size_t flight_overhead_bytes = cluster::transport_overhead
 /// The connection to one address for one `cluster::channel` (a kind of traffic), and the frames queued for it.
 ///
 /// A link connects and reconnects on demand. Frames queue meanwhile, up to `in_flight_bytes_max`. One thread at a time
-/// passes them to Ice, in order and without holding a lock. Thread-safe. Internal to this folder.
+/// passes them to Ice, in order and without holding a lock. Thread-safe. Internal to this directory.
 class cluster_link final : public std::enable_shared_from_this<cluster_link> {
  public:
   /// `endpoints` is `address` in canonical form. `on_idle` is called when a connection ends with no frames queued.
@@ -35,7 +35,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
                std::string_view endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
-  /// `refused`: there is no room for the frame. `retired`: see `try_retire`; the caller needs a new link.
+  /// The result of `send`. `refused` means that the frame would exceed `in_flight_bytes_max`. `retired` means that the
+  /// caller must create a new link; see `try_retire`.
   enum class send_result : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] send_result send(const cluster::shared_frame& frame);
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
@@ -65,7 +66,8 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
     own_address,  ///< the address leads back to this process
   };
 
-  /// One attempt to connect. Ice would try all endpoints itself, but reports only the failure of the last one.
+  /// The state of one attempt to connect. The link tries the endpoints itself, because Ice would report only the last
+  /// endpoint's failure.
   struct dial {
     cluster::dial_plan plan;
     std::string reason{};              ///< for the log: the first failure

@@ -13,10 +13,10 @@
 
 namespace muster::ice {
 
-/// Caches, for each incoming connection, the name in the peer's certificate. Thread-safe. Internal to this folder.
+/// Caches, for each incoming connection, the name in the peer's certificate. Thread-safe. Internal to this directory.
 class peer_names : public std::enable_shared_from_this<peer_names> {
  public:
-  /// Null if the certificate has no name.
+  /// Returns the node name in the peer's certificate, or null if the certificate has none.
   [[nodiscard]] std::shared_ptr<const std::string> name_of(const Ice::ConnectionPtr& connection);
 
  private:
@@ -24,7 +24,8 @@ class peer_names : public std::enable_shared_from_this<peer_names> {
   std::unordered_map<const Ice::Connection*, std::shared_ptr<const std::string>> by_connection_;
 };
 
-/// Copies incoming frames and passes them to the `cluster::transport_receiver`. Never blocks. Internal to this folder.
+/// Copies incoming frames and passes them to the `cluster::transport_receiver`. Never blocks. Internal to this
+/// directory.
 class cluster_servant final : public Muster::ClusterNode {
  public:
   explicit cluster_servant(std::shared_ptr<link_context> context);

@@ -38,8 +38,9 @@ result<Ice::CommunicatorPtr> make_communicator(const config::property_map& prope
   }
 }
 
-/// Aborts a TLS handshake if this node must appear absent. Ice accepts connections itself, so the client hello is the
-/// first chance to do that, and it comes before this node sends its certificate.
+/// Aborts an incoming TLS handshake while this node must hide from its peers (`link_context::must_appear_absent`). Ice
+/// accepts connections itself, so the ClientHello is the earliest point to do this. The node's certificate has not been
+/// sent yet.
 int answer_client_hello(SSL* /*connection*/, int* alert, void* context) {
   *alert = SSL_AD_INTERNAL_ERROR;
   return static_cast<link_context*>(context)->must_appear_absent() ? SSL_CLIENT_HELLO_ERROR : SSL_CLIENT_HELLO_SUCCESS;
@@ -49,7 +50,7 @@ int answer_client_hello(SSL* /*connection*/, int* alert, void* context) {
 std::string publishable_endpoints(const Ice::ObjectAdapterPtr& adapter) {
   std::string out;
   for (const auto& endpoint : adapter->getPublishedEndpoints()) {
-    // A link-local address is useless on other hosts.
+    // Skip link-local addresses, which other hosts cannot use.
     if (endpoint->toString().find("-h \"fe80:") != std::string::npos) continue;
     if (!out.empty()) out += ':';
     out += endpoint->toString();

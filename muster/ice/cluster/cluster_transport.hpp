@@ -16,7 +16,7 @@ using cluster_transport_options = net::transport_options;
 using cluster_transport_counters = net::transport_counters;
 
 /// Carries frames between nodes as oneway Ice requests (docs/internals/protocols/cluster.md). A node uses it only for
-/// what the transport in muster/net lacks.
+/// features that the transport in muster/net lacks, such as WebSocket.
 ///
 /// A connection carries frames in one direction only. Each node opens its own connections to a peer, one for each
 /// `cluster::channel` (a kind of traffic). Each channel has its own communicator and thread. All frames arrive at one
@@ -27,8 +27,8 @@ using cluster_transport_counters = net::transport_counters;
 /// certificate has that name.
 class cluster_transport final : public net::counting_transport {
  public:
-  /// Fails with `invalid_argument` and a message that names the option or property, its value and the allowed values.
-  /// `log` must outlive the transport.
+  /// Creates a transport. If a setting is invalid, fails with `invalid_argument` and a message that names the option or
+  /// property, its value and the allowed values. `log` must outlive the transport.
   [[nodiscard]] static result<std::shared_ptr<cluster_transport>> make(cluster_transport_options options,
                                                                        event_log& log);
   /// Waits up to `stop_timeout` for connections to close. Must not run on an Ice thread.

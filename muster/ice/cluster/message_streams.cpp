@@ -48,8 +48,8 @@ config::property_map stream_properties(const config::property_map& properties) {
     out.emplace(name, value);
     if (name_view.starts_with("IceSSL.")) out.emplace("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
   }
-  // The program may call Ice servers through decoded proxies. With Ice's default timeouts of one minute, an
-  // unresponsive server would delay the cluster node's shutdown.
+  // Shorten the timeouts, because the program may call Ice servers through decoded proxies. With Ice's default of one
+  // minute, an unresponsive server would delay the cluster node's shutdown.
   out.emplace("Ice.Override.ConnectTimeout", "3000");
   out.emplace("Ice.Override.CloseTimeout", "1000");
   return out;
@@ -75,7 +75,7 @@ class message_streams::parts {
     if (communicator_) communicator_->destroy();
   }
 
-  /// Null if Ice failed to start.
+  /// Returns the communicator, which the first call creates. Null if Ice failed to start.
   [[nodiscard]] const Ice::CommunicatorPtr& communicator() {
     std::call_once(init_once_, [this] { communicator_ = start_ice(); });
     return communicator_;

@@ -74,7 +74,8 @@ class websocket_detour final : public cluster::transport {
   const net::transport_options options_;
   event_log& log_;
   mutable std::mutex mutex_;
-  mutable std::shared_ptr<cluster::transport_receiver> receiver_;  // kept for the one attempt to make `detour_`
+  // Passed to `detour_` when that is created. It is null afterwards, so creation is attempted only once.
+  mutable std::shared_ptr<cluster::transport_receiver> receiver_;
   mutable std::shared_ptr<cluster_transport> detour_;
 };
 

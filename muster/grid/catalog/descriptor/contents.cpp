@@ -19,7 +19,7 @@ namespace {
 /// Collects the replica groups, servers and adapters of one application, and finds ids that are defined twice.
 class contents_builder {
  public:
-  /// A builder can build only once.
+  /// Expands the application. Call this only once on each builder.
   contents build(const IceGrid::ApplicationDescriptor& application) {
     if (application.name.empty()) state_.problems.emplace_back("invalid application: empty name");
     descriptor_scope scope{application, state_};
@@ -30,7 +30,7 @@ class contents_builder {
     // The description and the distribution are expanded only to find their problems and warnings.
     static_cast<void>(scope.description(application.description));
     expand_distribution(scope, application.distrib);
-    blame_new_problems_on({});  // the application itself
+    blame_new_problems_on({});  // an empty part stands for the application as a whole
     for (std::size_t index = 0; const auto& group : application.replicaGroups) {
       add_group(scope, expand_group(scope, group));
       blame_new_problems_on({application_part::kind::replica_group, /*node=*/nullptr, index++});

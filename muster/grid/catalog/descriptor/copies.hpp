@@ -8,15 +8,16 @@
 /// template on the nodes. The application's variables say on which nodes further copies may be placed.
 namespace muster::descriptor {
 
-/// The description that marks such an application. It is stored, so it must never change. `muster app` and the
-/// console show "(managed by `muster run`)" instead.
+/// The description that marks an application as made by `muster run`. It is stored, so it must never change. `muster
+/// app` and the console show "(managed by `muster run`)" instead.
 inline constexpr std::string_view run_description =
     "Made by muster run. Without this description, that leaves it alone.";
 
-/// Whether `muster run` made the application, and its nodes have only copies.
+/// Whether `muster run` made the application, and its nodes contain nothing but plain instances of the server template.
 [[nodiscard]] bool has_copies(const IceGrid::ApplicationDescriptor& application);
 
-/// `version` with the copies of `current`, if both have copies. Otherwise `version` as it is.
+/// Returns `version` with the number and placement of copies taken from `current`. Returns `version` unchanged unless
+/// `has_copies` is true for both.
 [[nodiscard]] IceGrid::ApplicationDescriptor with_copies_of(const IceGrid::ApplicationDescriptor& current,
                                                             IceGrid::ApplicationDescriptor version);
 
@@ -27,8 +28,8 @@ inline constexpr std::string_view run_description =
 [[nodiscard]] bool has_dropped_copies(const IceGrid::ApplicationDescriptor& application);
 /// Whether the program has a fixed port, so that two copies cannot share a machine.
 [[nodiscard]] bool needs_free_port(const IceGrid::ApplicationDescriptor& application);
-/// Whether the copies have ids such as `web-1b`. A start-first rollout alternates between these and ids such as
-/// `web-1`.
+/// Whether the copies have the alternate ids, such as `web-1b` instead of `web-1`. Each start-first rollout switches
+/// between the two forms.
 [[nodiscard]] bool has_second_ids(const IceGrid::ApplicationDescriptor& application);
 void set_second_ids(IceGrid::ApplicationDescriptor& application, bool are_wanted);
 

@@ -11,8 +11,8 @@ namespace muster::descriptor {
 struct difference {
   std::vector<std::string> added{};
   std::vector<std::string> removed{};
-  std::vector<std::string> changed{};    ///< keep running, and get their new properties
-  std::vector<std::string> restarted{};  ///< move to another node, or change in a way that needs a restart
+  std::vector<std::string> changed{};    ///< servers that keep running, and get their new properties
+  std::vector<std::string> restarted{};  ///< servers that move to another node, or otherwise need a restart
   std::vector<std::string> untouched{};
 
   friend bool operator==(const difference&, const difference&) = default;

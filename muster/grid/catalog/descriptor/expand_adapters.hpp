@@ -12,8 +12,8 @@
 /// for later (see variables.hpp). If an adapter or replica group is returned with an empty id, it is invalid.
 namespace muster::descriptor {
 
-/// `owner_scope` and `properties` are those of the adapter's server or service. The properties and `ice_version`
-/// determine the default proxy options.
+/// Expands an adapter. `owner_scope` and `properties` are those of the adapter's server or service. The properties and
+/// `ice_version` determine the default proxy options.
 [[nodiscard]] IceGrid::AdapterDescriptor expand_adapter(const descriptor_scope& owner_scope,
                                                         const IceGrid::AdapterDescriptor& adapter,
                                                         const property_index& properties, std::int32_t ice_version);

@@ -72,7 +72,8 @@ class second_pass {
   for (const char byte : path) {
     if (byte == '\\' || byte == '#') out += '\\';
     out += byte;
-    if (byte == '\'') out += "\"'\"'";  // the ' in the path ends the quoting: add "'", then quote again
+    // The ' just written closed the quotes. Add a literal ' in double quotes, and reopen the single quotes.
+    if (byte == '\'') out += "\"'\"'";
   }
   return out + "'";
 }
@@ -226,7 +227,8 @@ result<server_plan> make_plan(const server_entry& entry, const node_facts& facts
                    .ice_version = parse_ice_version(server.iceVersion).value_or(0)};
   configuration_writer{server, facts, plan}.write();
   if (has_session_activation(entry)) plan.allocation = owner.allocation;
-  // Until a session allocates the server, `${session.id}` stays unexpanded, so a `user` with it names no account.
+  // Clear a `user` that contains `${session.id}` while no session has allocated the server. The variable is still
+  // unexpanded, so the value is not a valid account.
   if (plan.allocation == 0 && entry.server->user.find("${session.id}") != std::string::npos) plan.user.clear();
   return plan;
 }

@@ -11,14 +11,14 @@ namespace muster::descriptor {
 
 /// The property that lists, separated by commas, the names of the extra ports that the node chooses for a server.
 inline constexpr const char* port_names_property = "Muster.Service.Ports";
-/// The name of `Muster.Service.Port` among a server's named ports.
+/// The name under which a server's main port (`Muster.Service.Port`) appears among its named ports.
 inline constexpr const char* default_port_name = "default";
 
 using port_names = std::set<std::string>;
 
 [[nodiscard]] port_names split_port_names(std::string_view list);
 [[nodiscard]] result<void> check_port_names(const port_names& names);
-/// The names in the text's placeholders `{port.NAME}`.
+/// Returns the NAME of each placeholder `{port.NAME}` in the text.
 [[nodiscard]] port_names port_names_in(std::string_view text);
 /// Replaces each `{port.NAME}` with its number. Like `with_port`, it skips a placeholder that follows a `$`.
 [[nodiscard]] std::string with_named_ports(std::string text, const named_ports& ports);

@@ -30,7 +30,8 @@ struct program_traits {
   friend bool operator==(const program_traits&, const program_traits&) = default;
 };
 
-/// Never fails: an invalid value counts as the default. `check_program_traits` finds such values.
+/// Reads the traits from a server's properties. Never fails: an invalid value counts as the default.
+/// `check_program_traits` finds such values.
 [[nodiscard]] program_traits read_program_traits(const property_source& value_of);
 [[nodiscard]] result<void> check_program_traits(const property_source& value_of);
 /// Parses `Muster.StopSignal` into a name such as "SIGTERM", which is also the default. The node sends this signal to
@@ -38,7 +39,7 @@ struct program_traits {
 [[nodiscard]] result<std::string> read_stop_signal(std::string_view text);
 [[nodiscard]] bool has_environment_file(const server_entry& server);
 [[nodiscard]] bool has_named_ports(const server_entry& server);
-/// The plan must outlive the result.
+/// Returns a function that looks up the server's properties in `plan`. The plan must outlive that function.
 [[nodiscard]] property_source properties_of(const server_plan& plan);
 
 /// Like `read_health_check`, but fills in the ports that the node has chosen. A program without Ice that starts on
@@ -47,7 +48,7 @@ struct program_traits {
                                                                     std::uint16_t chosen_port,
                                                                     named_ports more_ports = {});
 
-/// Replaces each `{port}`. It leaves `${port}`, which is meant for a shell.
+/// Replaces each `{port}` with the port number. `${port}` is left unchanged, because it is meant for a shell.
 [[nodiscard]] std::string with_port(std::string_view text, std::uint16_t port);
 /// Puts the port into the plan's options and environment, and adds the variable `PORT`.
 [[nodiscard]] server_plan with_port(server_plan plan, std::uint16_t port);

@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t problem_cost_bytes = 512;  // what each problem deducts from the work budget
 
-/// Most values have no variables, and need no substitution.
+/// Whether `value` has no variables and is within the size limit, so that substitution can be skipped. This is the
+/// common case.
 [[nodiscard]] bool is_plain_text(std::string_view value) noexcept {
   return value.size() < text_bytes_max && value.find('$') == std::string_view::npos;
 }

@@ -31,7 +31,8 @@ class descriptor_scope {
  public:
   descriptor_scope(const IceGrid::ApplicationDescriptor& application, expansion_state& state);
   descriptor_scope(const descriptor_scope& application, const std::string& name, const IceGrid::NodeDescriptor& node);
-  /// `kind` and `name` describe the place in messages. `kind` must be a literal, such as "adapter".
+  /// Creates a scope inside `outer`. `kind` and `name` describe the scope in messages. `kind` must be a literal, such
+  /// as "adapter".
   descriptor_scope(const descriptor_scope& outer, std::string_view kind, std::string_view name);
   descriptor_scope(const descriptor_scope&) = delete;
   descriptor_scope& operator=(const descriptor_scope&) = delete;
@@ -54,7 +55,7 @@ class descriptor_scope {
   // `attribute` is the name that messages use for the value.
   [[nodiscard]] std::string text(std::string_view value, std::string_view attribute,
                                  variables::use usage = variables::use::text) const;
-  /// Like `text`, but an empty result is a problem.
+  /// Substitutes variables like `text`, and also records a problem if the result is empty.
   [[nodiscard]] std::string required(std::string_view value, std::string_view attribute,
                                      variables::use usage = variables::use::text) const;
   /// Returns the integer in canonical form ("7" for "007"), or an empty string if the value is empty or invalid.
@@ -76,7 +77,8 @@ class descriptor_scope {
   [[nodiscard]] std::optional<std::string> substitute(std::string_view value, std::string_view attribute,
                                                       variables::use usage) const;
   [[nodiscard]] const IceGrid::PropertySetDescriptor* find_property_set(const std::string& name) const;
-  /// Returns false if it finds a problem. `referrers` is the chain of sets whose references led to the set `name`.
+  /// Appends to `out` the properties of the set `name` and of the sets that it refers to. Returns false on a problem.
+  /// `referrers` is the chain of sets whose references led to the set `name`.
   bool append_property_set(const std::string& name, std::vector<std::string_view>& referrers,
                            IceGrid::PropertyDescriptorSeq& out) const;
 

@@ -76,11 +76,11 @@ struct server_plan {
   std::string working_directory{};
   std::string user{};
   activation_mode activation{activation_mode::manual};
-  std::int32_t activation_timeout_s{0};            ///< 0: the node's IceGrid.Node.WaitTime
-  std::int32_t deactivation_timeout_s{0};          ///< 0: the node's IceGrid.Node.WaitTime
+  std::int32_t activation_timeout_s{0};            ///< 0 means the node's IceGrid.Node.WaitTime
+  std::int32_t deactivation_timeout_s{0};          ///< 0 means the node's IceGrid.Node.WaitTime
   std::int32_t ice_version{0};                     ///< 30603 for 3.6.3; 0: the node's version
   bool registers_process{true};                    ///< the node waits for the server to register its `Ice::Process`
-  std::vector<adapter_plan> adapters{};            ///< of the server and its services
+  std::vector<adapter_plan> adapters{};            ///< the adapters of the server and its services
   std::vector<communicator_plan> communicators{};  ///< the server first, then its services
   std::vector<database_plan> databases{};
   std::vector<std::string> logs{};

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::string_view service_prefix = "Muster.Service.";
 
-/// Commas separate tags, except within parentheses: Traefik's rules have them there.
+/// Splits a comma-separated list of tags. Commas inside parentheses do not split, because Traefik's routing rules
+/// contain them.
 std::vector<std::string> split_tags(std::string_view text) {
   std::vector<std::string> tags(1);
   int depth = 0;
@@ -68,7 +69,8 @@ result<service_instance> read_service_properties(const IceGrid::ServerDescriptor
   }
   auto sample = out;
   if (sample.name.empty()) sample.name = "adapter";
-  if (sample.address.find("${") != std::string::npos) sample.address.clear();  // it depends on the node
+  // An address with a variable such as `${node.hostname}` cannot be validated yet.
+  if (sample.address.find("${") != std::string::npos) sample.address.clear();
   const auto valid = check_limits(sample);
   if (!valid) return fail(valid.error().code, "Muster.Service.*: {}", valid.error().message);
   return out;

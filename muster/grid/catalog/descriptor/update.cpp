@@ -47,8 +47,8 @@ class entry_merger {
     merge_sequence(node.serverInstances, update.serverInstances, should_remove);
   }
 
-  /// Must run after all calls of `merge_servers`. An update may name a group by its expanded id (`app-1`) or, as Ice's
-  /// tools do, by its unexpanded id (`${application}-1`).
+  /// Merges the update's replica groups. Must run after all calls of `merge_servers`. An update may name a group by its
+  /// expanded id (`app-1`) or, as Ice's tools do, by its unexpanded id (`${application}-1`).
   void merge_groups(IceGrid::ApplicationDescriptor& after, const IceGrid::ApplicationUpdateDescriptor& update) {
     const auto& scope = new_scope_.emplace(after, new_state_);
     std::set<std::string> ids_to_remove{update.removeReplicaGroups.begin(), update.removeReplicaGroups.end()};
@@ -58,9 +58,9 @@ class entry_merger {
     });
   }
 
-  /// Fails only if a server's id would change or the expanded ids exceed `application_bytes_max`. Other problems are
-  /// ignored here, because the update may remove their cause. If they remain, the validation of the merged descriptor
-  /// reports them.
+  /// The result of the merge. Fails only if a server's id would change or the expanded ids exceed
+  /// `application_bytes_max`. Other problems are ignored here, because the update may remove their cause. If they
+  /// remain, the validation of the merged descriptor reports them.
   [[nodiscard]] result<void> outcome() const {
     if (!old_state_.is_over_budget && !new_state_.is_over_budget) return outcome_;
     return fail(errc::invalid_argument, "application {}: its ids expand to more than {} MiB",

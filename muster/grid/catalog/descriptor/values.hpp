@@ -13,11 +13,11 @@ namespace muster::descriptor {
 [[nodiscard]] std::string_view trim_blanks(std::string_view text) noexcept;
 
 [[nodiscard]] std::optional<std::int32_t> parse_integer(std::string_view text) noexcept;
-/// Accepts only a finite number.
+/// Parses a load factor. Returns nullopt unless the text is a finite number.
 [[nodiscard]] std::optional<float> parse_load_factor(std::string_view text) noexcept;
 /// Returns 30603 for "3.6.3", 30600 for "3.6", and 0 for an empty text.
 [[nodiscard]] std::optional<std::int32_t> parse_ice_version(std::string_view text) noexcept;
-/// Returns `manual` for an empty text.
+/// Parses an activation mode. An empty text means `manual`.
 [[nodiscard]] std::optional<activation_mode> parse_activation(std::string_view text) noexcept;
 
 /// Formats a name or value for an error message or a warning: in quotes, on one line, and shortened if it is long.

@@ -83,8 +83,8 @@ class variables::substitution {
       if (piece.is_unclosed) {
         return fail(errc::invalid_argument, "`${{' has no closing `}}'; for a literal `${{', write `$${{'");
       }
-      // Earlier Muster versions expand three or more `$` before `{` differently, so replicas of different versions
-      // would disagree on such an id.
+      // Reject an id with three or more `$` before `{`. Earlier Muster versions expand that differently, so replicas of
+      // different versions would disagree on such an id.
       if (usage_ == use::id && piece.dollars > 2) return fail(errc::invalid_argument, "an id may not contain `$$${{'");
       // If `out_` ends in `$` and this piece begins with `{`, the second pass would mistake them for a reference.
       if (piece.literal.starts_with('{')) escape_trailing_dollars();
@@ -105,7 +105,8 @@ class variables::substitution {
       if (parameter != scope_.parameters_->end()) return append(parameter->second, /*sees_parameters=*/false);
     }
     const auto* value = scope_.find(name);
-    // Only Ice 3.8 has this variable, so a file that uses it was written for that version's libraries.
+    // Expand this variable to "38". Only Ice 3.8 defines it, so a descriptor that uses it expects the libraries of Ice
+    // 3.8.
     if (value == nullptr && name == "node.ice.soversion") return append("38", /*sees_parameters=*/false);
     if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", quote_value(name));
     if (name == "session.id") return leave_for_second_pass(name);
@@ -144,7 +145,7 @@ class variables::nesting_check {
   /// The length of the longest chain of variables that begins with `name`.
   [[nodiscard]] result<std::size_t> depth_of(std::string_view name) {
     const auto* value = scope_.find(name);
-    if (value == nullptr) return 0U;  // an inner scope may define it
+    if (value == nullptr) return 0U;  // not an error, because an inner scope may define the variable
     if (const auto cached = depths_.find(value); cached != depths_.end()) return cached->second;
     if (value->size() > text_bytes_max) {
       return fail(errc::invalid_argument, "variable {} is larger than {} MiB", quote_value(name),

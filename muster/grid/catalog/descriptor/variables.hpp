@@ -19,7 +19,8 @@ namespace muster::descriptor {
 class variables {
  public:
   using values = std::map<std::string, std::string, std::less<>>;
-  /// `id` is for a text that names something, such as a server id, an adapter id or an object's identity.
+  /// What a text is used for. An `id` names something, such as a server, an adapter or an object, and has stricter
+  /// rules.
   enum class use { text, id };
 
   variables() noexcept = default;

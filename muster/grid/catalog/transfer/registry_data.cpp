@@ -83,9 +83,11 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
       }
       break;
     case catalog::table::tokens: out.tokens = list_of(state.tokens()); break;
-    case catalog::table::versions:     // an export has the present state, in a form that every release can import
-    case catalog::table::withdrawals:  // the master checks the adapters again
-    // A rollout describes running processes, which an import does not bring along. `muster db export` warns of it.
+    case catalog::table::versions:  // Earlier versions are not exported, so that every release can import the file.
+    // Withdrawals are not exported, because the master checks the adapters again after an import.
+    case catalog::table::withdrawals:
+    // Rollouts are not exported, because they describe running processes, which an import does not restore. `muster db
+    // export` warns about an unfinished rollout.
     case catalog::table::rollouts:
     case catalog::table::rollout_log: break;
   }

@@ -43,7 +43,7 @@ struct proxy_text_codec {
   std::function<result<catalog::encoded_proxy>(const std::string&)> read;
 };
 
-/// Sorts the lists of the result, so that equal states give equal results.
+/// Converts a state for export. The lists are sorted, so that equal states give equal results.
 [[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec);
 
 /// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so

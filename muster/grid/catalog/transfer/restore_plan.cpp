@@ -22,8 +22,8 @@ using step_kind = restore_step::kind;
 using step_action = restore_step::action;
 using restore_steps = std::vector<restore_step>;
 
-/// Gives the copies in `other` their current ids. The ids alternate between start-first updates, so a restore must
-/// ignore a difference in them.
+/// Returns `other` with the server ids that the `muster run` copies have in `current`. Start-first updates alternate
+/// between ids such as `web-1` and `web-1b`, and a restore must ignore that difference.
 IceGrid::ApplicationDescriptor with_ids_of(const catalog::application& current, IceGrid::ApplicationDescriptor other) {
   catalog::choose_ids(current, /*starts_first=*/false, other);
   return other;
@@ -67,7 +67,7 @@ result<void> plan_application(const catalog::state& current, const catalog::appl
   return {};
 }
 
-/// Null if an application deploys the object.
+/// Finds an object that was registered directly. Returns null if the object is missing or an application deploys it.
 const catalog::object* find_registered(const catalog::state& stored, catalog::identity_view id) {
   const auto* const found = stored.find_object(id);
   return found != nullptr && !found->is_deployed() ? found : nullptr;
@@ -98,7 +98,7 @@ void plan_objects(const catalog::state& current, const catalog::state& saved, re
   }
 }
 
-/// One edit for the node, and one for each of its instances.
+/// The edits that recreate an external node: one for the node itself, and one for each of its instances.
 std::vector<catalog::register_external> registrations_of(const catalog::hosted& content) {
   auto [host, instances] = listing_of(content);
   const auto take_checks = [](const std::string& instance, std::vector<catalog::service_check>& checks) {
@@ -167,7 +167,7 @@ result<void> plan_all(const catalog::state& current, const catalog::state& saved
 /// Orders the steps by a dry run. A step that fails is retried after the others, because it may need a name that a
 /// later step frees, or a group that a later step adds.
 result<restore_steps> in_dependency_order(catalog::state rehearsed, restore_steps open) {
-  std::uint64_t serial = std::uint64_t{1} << 62U;  // above the keys of all rows
+  std::uint64_t serial = std::uint64_t{1} << 62U;  // large enough not to collide with any existing row key
   const auto rehearse = [&](const restore_step& step) -> result<void> {
     auto next = rehearsed;
     std::vector<catalog::row> unused_rows;

@@ -13,8 +13,8 @@ namespace muster::transfer {
 /// The changes that restore one application, object or external node from a backup.
 struct restore_step {
   enum class kind : std::uint8_t { application, object, node };
-  /// An early release may have stored an application that no master accepts today. Its step is a `skip`, without
-  /// changes.
+  /// What a step does. A `skip` makes no changes: it marks an application that an early release stored, but that this
+  /// version rejects as invalid.
   enum class action : std::uint8_t { add, change, remove, skip };
 
   restore_step::kind subject_kind;

@@ -78,7 +78,8 @@ class json_writer {
 /// Reads structs from JSON, and keeps the first error. `path` locates a value, for example `.objects[2].type`.
 class json_reader {
  public:
-  /// `from` may also have the members that `extra` names. The caller reads those itself.
+  /// Reads the JSON object `from` into the struct `to`. `extra` lists further allowed members, which the caller reads
+  /// itself.
   template <typename Record>
   void read_record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
     if (!from.is_object()) return refuse(path, "expected an object");

@@ -118,7 +118,8 @@ class registry_finder {
   static constexpr std::chrono::milliseconds login_timeout{login_timeout_ms};
 
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> reach(const peer_request& request) const {
-    // Ice recognises an object of this process by its published endpoints, which must therefore stay as they are.
+    // For a collocated replica, keep the proxy's published endpoints, because Ice uses them to recognise that the
+    // object is in this process.
     return where_ == admin_client::location::collocated ? request.proxy->ice_invocationTimeout(login_timeout_ms)
                                                         : connect_or_throw(request);
   }

@@ -22,30 +22,30 @@ namespace muster::ice {
 class admin_client {
  public:
   enum class purpose {
-    for_writing,    ///< needs the master
+    for_writing,    ///< connects only to the master
     for_reading,    ///< prefers the master, and otherwise uses the replica behind the default locator
     for_promoting,  ///< prefers the master, and otherwise uses the replica whose name is `IceGridAdmin.Replica`
   };
-  /// Whether a replica runs in the client's own communicator.
+  /// Whether the replica runs in another process, or in the client's own communicator (`collocated`).
   enum class location { remote, collocated };
   /// Whether a change restarts servers. With Muster's registry, a change fails unless each connected node confirms that
   /// the application's servers match the descriptor.
   enum class restarts {
     allowed,  ///< also restarts a server whose properties were changed while it was running
-    avoided,  ///< a server gets changed properties while it runs; IceGrid's registry restarts it
+    avoided,  ///< applies changed properties to a running server, but IceGrid's registry still restarts the server
     refused,
   };
   /// Whether a sync may end a rollout of the application that is in progress.
   enum class running_rollout { spared, ended };
 
-  /// The value of `request_context::wait`. A call has no timeout if it waits for servers or continues a rollout. To
-  /// detect a dead registry, another thread should use `call` meanwhile: if that fails, it ends the session and all
-  /// pending calls.
+  /// If set, a change waits for its servers, and this text is sent as `request_context::wait`. A call that waits for
+  /// servers or continues a rollout has no timeout. To detect a dead registry meanwhile, poll with `call` from another
+  /// thread: if `call` gets no answer, it ends the session and all pending calls.
   using waiting = std::optional<std::string>;
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
-  /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
-  /// `if_rejected` replaces the error for credentials that the registry rejects, but not that for a failure of TLS.
+  /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`. If `if_rejected` is
+  /// set, it is the error returned when the registry rejects the credentials. It does not apply to TLS failures.
   [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose,
                                                    location where = location::remote,
                                                    const std::optional<error>& if_rejected = {});
@@ -64,9 +64,10 @@ class admin_client {
   [[nodiscard]] result<std::vector<IceGrid::ApplicationInfo>> applications() const;
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const;
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;
-  /// 0 if the server has no process.
+  /// Returns the server's process id, or 0 if the server has no process.
   [[nodiscard]] result<int> server_pid(const std::string& id) const;
-  /// The nodes that have been connected. IceGrid's registry adds those that an application names.
+  /// The names of the nodes that have connected to the registry at some time. IceGrid's registry also lists nodes that
+  /// are only named in an application.
   [[nodiscard]] result<std::vector<std::string>> seen_nodes() const;
 
   [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait = {}) const;

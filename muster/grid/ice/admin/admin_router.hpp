@@ -58,9 +58,9 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.
   using owner_key = std::pair<Ice::ConnectionPtr, std::string>;
 
-  /// The caller, and the id, user and address of its session. A request does not say to which session it belongs. So if
-  /// the caller has several sessions, only the `requester`'s address is set.
-  /// Throws `Ice::ObjectNotExistException` if the caller has no session.
+  /// Returns the caller that sent the request, and the id, user and address of the caller's session. If the caller has
+  /// several sessions, only the address is set, because a request does not say to which session it belongs. Throws
+  /// `Ice::ObjectNotExistException` if the caller has no session.
   [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
 
   const config::registry_settings& settings_;

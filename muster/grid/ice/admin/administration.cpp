@@ -13,10 +13,11 @@
 namespace muster::ice {
 namespace {
 
-// Finds the objects that exist only while this replica is the master. When one is gone, Ice's clients ask the locator
-// again, and so reach the new master.
+// A servant locator for the objects that exist only while this replica is the master. When such an object no longer
+// exists, Ice clients ask the locator again, and so reach the new master.
 //
-// Even a request for an object that does not exist must keep the caller's sessions alive, so each is reported.
+// It reports every request to the `connection_watch`, because even a request for a missing object must keep the
+// caller's sessions alive.
 class master_objects final : public Ice::ServantLocator {
  public:
   using servants = std::map<std::string, std::shared_ptr<Ice::Object>>;
@@ -67,7 +68,7 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
   auto host = std::make_shared<session_host>(adapters, std::move(administration));
   const auto& settings = adapters.settings;
   const auto& instance = settings.instance_name;
-  // An object whose name ends with the replica's name exists in any role.
+  // Objects whose name has this suffix exist on both masters and slaves.
   const auto suffix = "-" + settings.replica_name;
   const auto add_for_master = [&](const Ice::ObjectAdapterPtr& adapter, master_objects::servants by_name) {
     adapter->addServantLocator(std::make_shared<master_objects>(host, std::move(by_name)), /*category=*/"");

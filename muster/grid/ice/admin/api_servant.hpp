@@ -15,7 +15,7 @@ inline constexpr const char* api_facet = "Muster.Api";
 /// Passes a request to `api::handle`. Must not block.
 using api_handler = std::function<void(const registry::requester&, api::request, const api::responder&)>;
 
-/// Passes the requests of one administrative session to the routes.
+/// Serves the facet `Muster.Api` of one administrative session, by passing each request to the API's handler.
 class api_servant final : public Muster::Api {
  public:
   api_servant(api_handler handler, registry::requester session)

@@ -13,7 +13,7 @@ void send_heartbeat(const Ice::ConnectionPtr& connection) {
   try {
     connection->heartbeatAsync([](const std::exception_ptr&) {});
   } catch (const Ice::CommunicatorDestroyedException&) {
-    // The connection closes anyway.
+    // No heartbeat is needed, because the destroyed communicator closes the connection.
   }
 }
 
@@ -73,7 +73,8 @@ void connection_watch::handle_request(const Ice::Current& current) {
   if (!current.con) return;
   // An Ice 3.8 client expects signs of life even without a session, so answer heartbeats from the first request on.
   if (current.requestId == 1) answer_heartbeats(current.con);
-  // Show the client that the registry is alive. A reply may come too late for that, and a oneway request gets none.
+  // Send a heartbeat to show the client that the registry is alive. The reply to the request may come too late for that
+  // purpose, and a oneway request has no reply.
   if (renew(current.con)) send_heartbeat(current.con);
 }
 

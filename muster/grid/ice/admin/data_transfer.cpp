@@ -58,8 +58,9 @@ void add_registrations(transfer::registry_data& out, const IceGrid::ObjectInfoSe
   }
 }
 
-/// icegridregistry stores its own well-known objects, such as its locator, together with the users' objects. Its own
-/// objects have the instance name as their category. The `InternalRegistry` objects in the list reveal that name.
+/// Removes the registry's own well-known objects, such as its locator, which icegridregistry stores together with the
+/// users' objects. They are recognised by their category, which is the instance name. That name is taken from the
+/// `InternalRegistry` objects in the list.
 void remove_own_objects(IceGrid::ObjectInfoSeq& objects) {
   std::set<std::string> instances;
   for (const auto& [proxy, type] : objects) {
@@ -139,8 +140,8 @@ result<server_states> read_server_states(const admin_client& client) {
         }
       }
     };
-    // A stock node that is shutting down disables its `always` servers while it waits for the slowest to stop. So the
-    // states on a node with a deactivating server are unreliable.
+    // An icegridnode that is shutting down disables its servers with the activation mode `always`, while it waits for
+    // the slowest server to stop. So do not trust any state from a node that has a deactivating server.
     const auto ask_state = [&](const std::string& id) {
       const auto state = admin.getServerState(id);
       if (state == IceGrid::ServerState::Active) running.insert(id);
@@ -151,7 +152,7 @@ result<server_states> read_server_states(const admin_client& client) {
       if (!admin.isServerEnabled(id)) disabled.insert(id);
     });
     if (!disabled.empty()) ask_each(ask_state);
-    // Also mark as unknown the servers that were read before their node became doubtful.
+    // This empty pass marks as unknown the servers that were read before their node was added to `doubted_nodes`.
     ask_each([](const std::string&) {});
     std::erase_if(disabled, [&](const std::string& id) { return unknown.contains(id); });
     server_states out;

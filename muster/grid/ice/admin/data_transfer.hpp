@@ -24,7 +24,7 @@ struct server_states {
 
 [[nodiscard]] result<server_states> read_server_states(const admin_client& client);
 
-/// These functions handle the files of `icegriddb --export` and `--import`.
+/// The next three functions recognise, read and write the file format of `icegriddb --export` and `--import`.
 [[nodiscard]] bool is_icegriddb_file(byte_view content);
 [[nodiscard]] result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator,
                                                                   byte_view content);

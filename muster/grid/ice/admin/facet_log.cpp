@@ -12,7 +12,8 @@ void facet_log::attach_logger(std::shared_ptr<Ice::Logger> logger) {
 }
 
 void facet_log::write(const event& entry) {
-  // The communicator's logger passes each message to the `Logger` admin facet, and also back to this log.
+  // `is_echo` prevents recursion: `logger_` passes each message to the `Logger` admin facet, but also back to this
+  // function.
   thread_local bool is_echo = false;
   if (is_echo || !wants(entry.level)) return;
   log_.write(entry);

@@ -19,9 +19,9 @@ Ice::StringSeq to_chunk_lines(std::string_view text) {
   return lines;
 }
 
-/// Clients ask for as many bytes as their Ice.MessageSizeMax allows, so the registry returns a little less, to leave
-/// room for the headers of the reply. A `size` of up to 1 KB is unlikely to be such a limit, so it is used unchanged,
-/// and the chunks match IceGrid's.
+/// Returns how many bytes to read for a request of `size` bytes. Clients ask for as many bytes as their
+/// Ice.MessageSizeMax allows, so the registry returns a little less, to leave room for the headers of the reply. A
+/// `size` of up to 1 KB is unlikely to be such a limit, so it is used unchanged, and the chunks match IceGrid's.
 std::uint32_t chunk_bytes_for(int size) {
   constexpr std::uint32_t exact_bytes_max = 1024;
   constexpr std::uint32_t header_bytes = 64;

@@ -40,7 +40,7 @@ struct observer_parameters {
     return infos;
   }
 
-  /// All nodes, or only the named one.
+  /// Returns the state of all nodes, or of just `only_node` if it is given.
   [[nodiscard]] IceGrid::NodeDynamicInfoSeq nodes(const deployment::grid_state& grid,
                                                   std::optional<std::string_view> only_node = {}) const {
     std::map<std::string_view, IceGrid::NodeDynamicInfo> by_name;
@@ -51,7 +51,8 @@ struct observer_parameters {
       const auto node = by_name.find(server.node);
       if (node == by_name.end() || observation::is_gone(server.status)) return;
       const auto summary = observation::summary_of(server.status);
-      // Observers assume that an unlisted server is inactive and enabled, as in a default `server_summary`.
+      // Omit servers that are inactive and enabled (a default `server_summary`), because observers assume that state
+      // for any unlisted server.
       if (summary != observation::server_summary{}) node->second.servers.push_back(info_of(server.status.id, summary));
       for (const auto& adapter : server.status.adapters) node->second.adapters.push_back(info_of(adapter));
     };
@@ -92,7 +93,7 @@ struct observer_parameters {
   }
 };
 
-/// Selects the operation for each kind of notification.
+/// A visitor that calls the observer's operation for each kind of notification.
 struct observer_call {
   using registry_observer = IceGrid::RegistryObserverPrx;
   using node_observer = IceGrid::NodeObserverPrx;

@@ -20,7 +20,7 @@ namespace muster::ice {
 
 /// Serves the communicator's administrative facets only within this process, and returns a proxy for the object that
 /// has them. That object's `Process::shutdown` does nothing. So if you forward an administrator's `shutdown` request to
-/// the object, end the process yourself after you have sent the reply.
+/// the object, make the process exit yourself after you have sent the reply.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> serve_facets_locally(const Ice::CommunicatorPtr& communicator);
 
 }  // namespace muster::ice

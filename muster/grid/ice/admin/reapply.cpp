@@ -56,7 +56,8 @@ class change_applier {
               [&](const catalog::sync_application& entry) { admin_->syncApplication(*entry.descriptor); },
               [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
               [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); },
-              // Skip the steps of a rollout. A successful one ends with a `sync_application`, which has its result.
+              // Skip the steps of a rollout. A successful rollout ends with a `sync_application` change, which contains
+              // the resulting descriptor.
               [](const catalog::set_rollout&) {}, [](const catalog::record_rollout&) {},
               [](const catalog::remove_rollout&) {},
               // Skip health reports: the new master runs the checks itself.

@@ -13,8 +13,8 @@
 
 namespace muster::ice {
 
-/// After a failover, a replica drops any changes that the new master never received. This function applies such changes
-/// again at the master. It acts as an ordinary client, through `IceGrid::Admin` and `Ice::LocatorRegistry`. It reads
+/// Reapplies, at the master, changes that a replica dropped after a failover because the new master never received
+/// them. It acts as an ordinary client, through `IceGrid::Admin` and `Ice::LocatorRegistry`. It reads
 /// `Ice.Default.Locator`, `IceGridAdmin.Username` and `IceGridAdmin.Password` from `properties`.
 ///
 /// The changes are applied one by one, in order. A change may fail, for example because its object already exists; the

@@ -4,19 +4,21 @@
 /// for. IceGrid and release 0.1.0 ignore them.
 namespace muster::ice::request_context {
 
-/// For adding or syncing an application: the change is reviewed (`registry::update_policy`). The value says what
-/// happens to a server whose properties change.
+/// Set when adding or syncing an application, to turn on `registry::update_policy::is_reviewed`. The value says whether
+/// a server gets changed properties while it runs (`live`) or is restarted (`restart`).
 inline constexpr const char* update = "Muster.Update";
 inline constexpr const char* live = "live";
 inline constexpr const char* restart = "restart";
-/// With `update`: the change waits for its servers. The value is the delay of a rolling update, or else empty.
+/// Used together with `update`, to make the call wait for the application's servers. The value is the delay of a
+/// rolling update, and is empty for other updates.
 inline constexpr const char* wait = "Muster.Wait";
-/// With `wait`, for a rolling update: the value is `update_policy::rollout_id`.
+/// Used together with `wait` in a rolling update. The value is `update_policy::rollout_id`.
 inline constexpr const char* rollout = "Muster.Rollout";
-/// With `update`: the sync may end a running rollout. Release 0.2.0 ignores it, and always lets a sync do that.
+/// Used together with `update`, to let a sync end a running rollout. Release 0.2.0 ignores this key, and lets every
+/// sync end a rollout.
 inline constexpr const char* force = "Muster.Force";
 
-/// For `getAllNodeNames`: only the nodes that the replica has seen.
+/// Makes `getAllNodeNames` return only the nodes that have connected to the replica at some time.
 inline constexpr const char* seen_nodes = "Muster.SeenNodes";
 
 }  // namespace muster::ice::request_context

@@ -13,8 +13,8 @@ namespace {
 /// Ice 3.8 router closes a connection that has been idle for some minutes, even if it still has clients.
 constexpr duration timeout_after_graceful_close = std::chrono::hours{24};
 
-// `throwException` throws the reason why the connection has closed. A `SocketException` means that the connection
-// broke. Every other reason counts as graceful.
+// Returns false if the connection broke with a `SocketException`. Every other reason for closing counts as graceful.
+// `throwException` rethrows that reason.
 bool was_closed_gracefully(const Ice::ConnectionPtr& connection) {
   try {
     connection->throwException();

@@ -67,7 +67,8 @@ void client_session_servant::trace_and_respond(event trace, const Ice::Identity&
     host_->log().write(trace.with("object", catalog::to_text(catalog::view_of(id))).with("user", session_.user));
   }
   if (!routed_) return response();
-  // The client uses a Glacier2 router, whose filters may let it call an object only while it has allocated that object.
+  // Update the Glacier2 router's filters before replying, because they may let the client call an object only while the
+  // client has it allocated.
   routed_->update_filters([response, exception](const result<void>& outcome) {
     outcome ? response() : exception(to_allocation_exception(outcome.error(), /*id=*/{}));
   });

@@ -61,7 +61,8 @@ struct session_host::session_objects {
   }
 };
 
-// Until `sessions().create` has succeeded, `id` is not set and `objects` are not added to their adapter.
+// The state of one session. `id` is set, and `objects` are added to their adapter, only after `sessions().create` has
+// succeeded.
 struct session_host::session_state {
   open_request request;
   session::session_id id{};
@@ -103,7 +104,7 @@ duration session_host::session_timeout() const {
 }
 
 std::shared_ptr<Ice::Object> session_host::with_keep_alive(std::shared_ptr<Ice::Object> servant) const {
-  // `owned_object` serves only its owner, but an empty `session_owner` matches every caller.
+  // Use `owned_object` only for its request callback. The empty `session_owner` accepts every caller.
   return std::make_shared<owned_object>(
       session_owner{}, std::move(servant),
       [watch = watch_](const Ice::Current& current) { watch->handle_request(current); });

@@ -63,7 +63,8 @@ class session_host : public std::enable_shared_from_this<session_host> {
   [[nodiscard]] event_log& log() const noexcept { return log_; }
   /// `settings().sessions.session_timeout`, or zero if there is none.
   [[nodiscard]] duration session_timeout() const;
-  /// Gives administrative sessions the `api_facet`. Call it before the object adapters take requests.
+  /// Adds the facet `api_facet`, served by `handler`, to each administrative session. Call this before the object
+  /// adapters take requests.
   void offer_api(api_handler handler) { api_ = std::move(handler); }
 
  private:

@@ -26,7 +26,8 @@ class session_manager final : public Glacier2::SessionManager {
   const Ice::ObjectAdapterPtr adapter_;
 };
 
-/// Like `session_manager`, for clients that the router has authenticated by their certificate.
+/// Makes sessions for clients that a Glacier2 router has authenticated by their certificate
+/// (`Glacier2.SSLSessionManager`). Like `session_manager`, it trusts every caller.
 class ssl_session_manager final : public Glacier2::SSLSessionManager {
  public:
   ssl_session_manager(std::shared_ptr<session_host> host, session::session_kind kind, Ice::ObjectAdapterPtr adapter)

@@ -14,8 +14,9 @@ std::exception_ptr make_exception(Args&&... args) {
   return std::make_exception_ptr(Exception{std::forward<Args>(args)...});
 }
 
-// `not_found` means that the session has just ended. The caller gets ObjectNotExistException, as for any call to an
-// ended session. After any other error the session may still exist, so the caller gets UnknownException.
+// Converts the error of a session's operation to an Ice exception. `not_found` means that the session has just ended.
+// The caller gets ObjectNotExistException, as for any call to an ended session. After any other error the session may
+// still exist, so the caller gets UnknownException.
 std::exception_ptr to_exception(const error& cause, const Ice::Current& current) {
   if (cause.code != errc::not_found) return make_exception<Ice::UnknownException>(__FILE__, __LINE__, cause.message);
   return make_exception<Ice::ObjectNotExistException>(__FILE__, __LINE__, current.id, current.facet, current.operation);

@@ -78,7 +78,8 @@ void set_adapter_properties(const config::registry_settings& settings, property_
     // Each adapter has its own thread pool, so its requests never wait for those of another adapter.
     setter.set_default(prefix + "ThreadPool.Size", "1");
   }
-  // The registrations of a server are handled in order of arrival, and so are the messages of a replica.
+  // Serialize dispatch, so that each server's registrations and each replica's messages are handled in order of
+  // arrival.
   setter.force("IceGrid.Registry.Server.ThreadPool.Serialize", "1");
   setter.force("IceGrid.Registry.Internal.ThreadPool.Serialize", "1");
   setter.set_default("IceGrid.Registry.Internal.MessageSizeMax",
@@ -98,9 +99,10 @@ void set_adapter_properties(const config::registry_settings& settings, property_
 
 // Sets the properties that registry replicas and node daemons have in common.
 void set_daemon_properties(const config::locator_settings& locator, property_setter& setter) {
-  // This program writes to syslog itself. Ice would open syslog a second time, with Ice's default facility.
+  // Keep Ice from opening syslog a second time, with Ice's default facility. This program writes to syslog itself.
   setter.force("Ice.UseSyslog", "");
-  // This program reads its properties without Ice, so Ice would report them as unused.
+  // Turn off Ice's warning about unused properties. This program reads its properties without Ice, so Ice would report
+  // them all.
   setter.force("Ice.Warn.UnusedProperties", "");
   setter.force("Ice.ServerIdleTime", "0");
   // Delays the admin adapter, so that this program can first install a `Process` facet that ends the process cleanly.
@@ -115,7 +117,8 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
   setter.force("Ice.ThreadPool.Client.Serialize", "1");
   // Turns off Ice's automatic retry. This program handles failed calls itself, and a retry would double each timeout.
   setter.set_default("Ice.RetryIntervals", "-1");
-  // If Ice logged each refused request, a client could fill the log. This program counts and answers such requests.
+  // Keep Ice from logging each rejected request, because a client could fill the log that way. This program counts and
+  // answers such requests.
   setter.set_default("Ice.Warn.Dispatch", "0");
 
   setter.set_entry_point("Ice.Plugin.IceLocatorDiscovery", "IceLocatorDiscovery:createIceLocatorDiscovery");
@@ -134,7 +137,7 @@ void set_daemon_properties(const config::locator_settings& locator, property_set
 config::property_map with_node_defaults(const config::node_settings& settings, config::property_map properties) {
   property_setter setter{properties};
   set_daemon_properties(settings.locator, setter);
-  // A replica that does not respond delays the end of the process by at most this time.
+  // An unresponsive replica delays the exit of this process by at most this time.
   setter.set_default("Ice.Override.CloseTimeout", "500");
   configure_tls_plugin(properties, has_secure_endpoint(settings.endpoints) ||
                                        has_secure_endpoint(settings.locator.default_locator) ||
@@ -142,8 +145,8 @@ config::property_map with_node_defaults(const config::node_settings& settings, c
   return properties;
 }
 
-// Ice gets `completed`, which is `configured` with this program's defaults and overrides. Error messages quote the
-// `configured` values, because those are what the operator wrote.
+// Creates a communicator from the properties `completed`, which are `configured` plus this program's defaults and
+// overrides. Error messages quote the `configured` values, because those are what the operator wrote.
 result<Ice::CommunicatorPtr> initialize(const config::property_map& configured, const config::property_map& completed,
                                         event_log& log) {
   try {
@@ -167,7 +170,7 @@ config::property_map with_registry_defaults(const config::registry_settings& set
   property_setter setter{properties};
   set_daemon_properties(settings.locator, setter);
   setter.force("Ice.ACM.Server.Close", "3");  // CloseOnInvocationAndIdle
-  // A client that does not respond delays the end of the process by at most this time.
+  // An unresponsive client delays the exit of this process by at most this time.
   setter.set_default("Ice.Override.CloseTimeout", "2000");
   set_adapter_properties(settings, setter);
   configure_tls_plugin(properties, needs_tls(settings));

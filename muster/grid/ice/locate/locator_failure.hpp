@@ -7,8 +7,9 @@
 
 namespace muster::ice {
 
-/// Says without Ice's terms why a call to a replica has failed, and what to check. The code is `permission_denied` for
-/// a refused certificate, `invalid_argument` if something else answers there, and otherwise `unavailable`.
+/// Converts the exception of a failed call to a replica into an error that gives the cause in plain words, and says
+/// what to check. The code is `permission_denied` for a rejected certificate, `invalid_argument` if the port speaks
+/// another protocol, and otherwise `unavailable`.
 [[nodiscard]] error explain_unreachable(const std::exception_ptr& exception);
 
 /// The error for a locator proxy that Ice cannot parse, or that has no endpoint.

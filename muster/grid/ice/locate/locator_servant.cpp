@@ -75,7 +75,8 @@ byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& r
   const auto state = service_.current();
   auto lookup = locator::resolver::find_object(state->client_view(), request.params);
   std::optional<catalog::encoded_proxy> replica;
-  // `state->view` does not contain `<instance>/MusterReplica`. `is_reserved` checks that the category is `<instance>`.
+  // Handle `<instance>/MusterReplica` here, because `state->view` does not contain it. `is_reserved` checks that the
+  // category is `<instance>`.
   if (!lookup.is_found() && request.params.name == replica_object_name &&
       state->view.builtins->is_reserved(request.params)) {
     lookup = {locate_result::status_code::found, replica.emplace(options_.replica()).content()};

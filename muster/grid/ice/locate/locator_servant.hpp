@@ -65,8 +65,8 @@ class locator_servant final : public byte_servant {
   /// Runs the replica group's filters, and answers the request later. Returns false if no filter applies.
   [[nodiscard]] bool filter_members(IceInternal::Incoming& incoming, const adapter_request& request,
                                     const locator::view& view, const Ice::Current& current);
-  /// Asks IceGrid, and answers the request later. Returns false unless the request concerns a server that is still
-  /// there.
+  /// During a migration, looks up the adapter in IceGrid and answers the request later. Returns false, and does
+  /// nothing, unless the request concerns a server that is still in IceGrid.
   [[nodiscard]] bool ask_icegrid(IceInternal::Incoming& incoming, const adapter_request& request,
                                  const locator::view& view, const Ice::Current& current);
   /// Answers the request, after starting a server if necessary. `request.preference` must be final.

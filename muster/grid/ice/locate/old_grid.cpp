@@ -15,7 +15,8 @@ bool has_moved(const locator::view& view, const std::string& node) {
   return found != nullptr && found->presence != locator::node_presence::awaited;
 }
 
-/// Whether a moved adapter is a good choice: it is active and healthy on a responsive node, or it can start soon.
+/// Whether an adapter that has migrated to Muster is a good answer to a lookup: it is active and healthy on a
+/// responsive node, or it can start soon.
 bool serves_well(const locator::activity& activity, const descriptor::adapter_entry& adapter) {
   if (activity.adapters.find(adapter.id) == nullptr) return starts_soon(activity.startability_of(adapter));
   return !activity.is_failing(adapter.id) &&
@@ -23,7 +24,7 @@ bool serves_well(const locator::activity& activity, const descriptor::adapter_en
 }
 
 /// Carries out one call of `find_unmoved`. It asks IceGrid for only as many adapters at a time as are still needed,
-/// because IceGrid starts each adapter's server.
+/// because a lookup makes IceGrid start the adapter's server.
 class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
  public:
   struct member {
@@ -68,7 +69,8 @@ class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
     const auto start = locator::begin_encapsulation(params, version_);
     locator::append_string(params, id);
     locator::end_encapsulation(params, start);
-    // Give up the call once the node has moved: IceGrid may wait a minute for its own node, which has stopped.
+    // Abandon the call once the adapter's node has migrated to Muster. Otherwise IceGrid may wait a minute for the
+    // icegridnode, which has stopped.
     const auto is_here = [&service = service_, id] {
       const auto state = service.current();
       const auto* adapter = state->view.state.find_deployed_adapter(id);
@@ -180,7 +182,8 @@ class registration_relay final : public Ice::BlobjectArrayAsync {
                       note_loss();
                       on_failure(failure);
                     };
-                    // Try Muster too: the node may have moved, and only lost its session for a moment.
+                    // Try Muster too: the node may already have migrated to Muster, and only lost its session for a
+                    // moment.
                     servant_->ice_invokeAsync(to_range(params), on_answer, on_own_failure, current);
                   });
   }
@@ -188,7 +191,7 @@ class registration_relay final : public Ice::BlobjectArrayAsync {
  private:
   struct registrant {
     std::string server;
-    bool is_starting;  ///< otherwise it withdraws its endpoints
+    bool is_starting;  ///< false if the server is unregistering its endpoints
   };
 
   [[nodiscard]] std::optional<registrant> unmoved_server_of(const Ice::Current& current, byte_view params) const {

@@ -29,7 +29,7 @@ class old_grid {
     std::function<bool()> is_obsolete{};  ///< once this returns true, the call ends without an answer
   };
   struct answer {
-    bool is_ok{false};  ///< otherwise `body` is a user exception
+    bool is_ok{false};  ///< if false, `body` is a user exception
     bytes body;
     bool is_stale{false};  ///< this is a cached answer, because IceGrid does not respond
   };
@@ -46,33 +46,35 @@ class old_grid {
   virtual ~old_grid() = default;
 
   virtual void call(request asked, patience wait, answer_done done) = 0;
-  /// Runs `open`, which must not block, once this replica may accept clients.
+  /// Runs `open` once this replica may accept clients, which may require a first answer from IceGrid. `open` must not
+  /// block.
   virtual void when_reached(std::function<void()> open) = 0;
   /// Records that neither IceGrid nor Muster has accepted a registration of this server. `given` is IceGrid's answer,
   /// if there was one.
   virtual void note_lost_registration(std::string server, const std::optional<answer>& given) = 0;
 };
 
-/// Returns a copy of `view` in which the unmoved adapters of `id`, an adapter or a replica group, count as startable.
-/// Returns nullopt if `id` has no unmoved adapter.
+/// Returns a copy of `view` in which the adapters of `id` that are still in IceGrid count as startable. `id` names an
+/// adapter or a replica group. Returns nullopt if none of its adapters is still in IceGrid.
 [[nodiscard]] std::optional<locator::view> with_unmoved_startable(const locator::view& view, std::string_view id);
 
 struct unmoved_adapters {
   catalog::adapter_map active;
-  /// The order of the search, but with the adapters of stale answers last: they may have stopped along with IceGrid.
+  /// The adapter ids in order of preference. Adapters that are known only from cached answers come last, because they
+  /// may have stopped together with IceGrid.
   std::vector<std::string> order;
 };
 
 /// Collects adapters from `order` until there are enough to answer a lookup of `id`. Asks IceGrid for the endpoints of
-/// the unmoved ones.
+/// those that have not yet migrated to Muster.
 void find_unmoved(old_grid& icegrid, registry::service& service, std::string_view id, std::vector<std::string> order,
                   locator::encoding version, std::function<void(unmoved_adapters)> done);
 
 /// Wraps a `Locator` or a `Query`, so that IceGrid's own nodes and slaves find their master through it.
 [[nodiscard]] std::shared_ptr<Ice::Object> with_icegrid_peers(std::shared_ptr<Ice::Object> servant, old_grid& icegrid);
 
-/// Wraps a `LocatorRegistry`. A registration of an unmoved server goes to IceGrid first, and to `servant` if that
-/// fails.
+/// Wraps a `LocatorRegistry`. If a server has not yet migrated to Muster, its registration goes to IceGrid first, and
+/// to `servant` only if that call fails.
 [[nodiscard]] std::shared_ptr<Ice::Object> with_icegrid_registrations(std::shared_ptr<Ice::BlobjectArrayAsync> servant,
                                                                       old_grid& icegrid, registry::service& service);
 

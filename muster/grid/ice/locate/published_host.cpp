@@ -19,7 +19,7 @@ bool is_loopback_endpoint(const Ice::EndpointPtr& endpoint) {
   return ip && config::endpoint_text{"tcp", ip->host, /*port=*/{}}.is_loopback();
 }
 
-/// Adds a copy of the endpoint with another host, unless `to` has it already.
+/// Appends to the list `to` a copy of `endpoint` whose host is `host`, unless the list already contains that copy.
 void add_with_host(Ice::ObjectAdapter& adapter, const Ice::EndpointPtr& endpoint, const std::string& host,
                    Ice::EndpointSeq& to) {
   const auto copy = with_host(*adapter.getCommunicator(), endpoint, host);
@@ -43,7 +43,8 @@ void add_certified_name(Ice::ObjectAdapter& adapter, const std::string& host_nam
   for (const auto& endpoint : adapter.getPublishedEndpoints()) {
     const auto ip = ip_layer_of(endpoint);
     if (!ip || !endpoint->getInfo()->secure() || is_loopback_endpoint(endpoint)) continue;
-    // An operator who configures an IP address may have no DNS, so add the name only if names are checked.
+    // If the operator configured this IP address explicitly, there may be no DNS. In that case, publish the host name
+    // only if `IceSSL.CheckCertName` is on.
     const bool is_named = std::ranges::any_of(listening, [&](const auto& one) { return *one == *endpoint; });
     const bool is_uncertified_address = X509_check_ip_asc(certificate, ip->host.c_str(), 0) == 0;
     if (!is_uncertified_address || (is_named && !checks_names)) continue;

@@ -8,9 +8,11 @@
 
 namespace muster::ice {
 
-/// Makes the adapter publish its `PublishedHost`, as Ice 3.8 does. Without that property, a TLS endpoint publishes
-/// `host_name` if the certificate has that name but not the endpoint's address, because a peer that checks names would
-/// refuse the address. `PublishedEndpoints` wins over both.
+/// Sets the host in the adapter's published endpoints. The first rule that applies is used:
+/// - If `PublishedEndpoints` is set, nothing changes.
+/// - If `PublishedHost` is set, that host is published, as in Ice 3.8.
+/// - A TLS endpoint publishes `host_name` if the certificate contains that name but not the endpoint's address, because
+///   a peer that checks names would reject the address.
 [[nodiscard]] result<void> publish_host(Ice::ObjectAdapter& adapter, const std::string& host_name);
 
 }  // namespace muster::ice

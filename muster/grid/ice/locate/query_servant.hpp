@@ -28,7 +28,8 @@ class query_servant final : public byte_servant {
   [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
-  /// These two return false if no filter applies.
+  /// `filter_objects` and `filter_replicas` run the plug-ins' filters and answer the request later. They return false
+  /// if no filter applies.
   [[nodiscard]] bool filter_objects(IceInternal::Incoming& incoming, byte_view params, metrics::query_kind kind,
                                     const Ice::Current& current);
   [[nodiscard]] bool filter_replicas(IceInternal::Incoming& incoming, byte_view params, const Ice::Current& current);

@@ -11,7 +11,7 @@
 namespace muster::ice {
 namespace {
 
-// Entries of a request's context.
+// Keys in a request's Ice context that show where the lookup comes from.
 constexpr auto referred_mark = "Muster.Referred";  ///< forwarded by another replica; do not forward it again
 constexpr auto own_copy_mark = "Muster.OwnCopy";   ///< sent by this replica to itself; answer from local data
 
@@ -70,7 +70,7 @@ class referred_lookup : public std::enable_shared_from_this<referred_lookup> {
       target()->ice_invokeAsync(current_.operation, current_.mode, to_range(params_), on_answer, on_failure,
                                 /*sent=*/nullptr, context);
     } catch (const Ice::LocalException&) {
-      on_failure(std::current_exception());  // the process is ending
+      on_failure(std::current_exception());  // the process is shutting down
     }
   }
 

@@ -17,11 +17,12 @@
 
 namespace muster::ice {
 
-/// The filters of one kind, by their ids. Any thread may call it.
+/// A thread-safe table of the filters of one kind (replica group or type), indexed by filter id.
 template <typename Filter>
 class filter_table {
  public:
-  /// The filters with one id, in the order in which they were added. Each gets the result of the one before.
+  /// The filters that share an id, in the order in which they were added. Each filter receives the previous filter's
+  /// result.
   using chain = std::vector<std::shared_ptr<Filter>>;
 
   void add(const std::string& id, const std::shared_ptr<Filter>& filter) {
@@ -43,7 +44,7 @@ class filter_table {
     return true;
   }
 
-  /// Takes no lock.
+  /// Whether the table has no filters. Takes no lock.
   [[nodiscard]] bool is_empty() const noexcept { return is_empty_; }
 
   [[nodiscard]] chain find(std::string_view id) const {
@@ -63,8 +64,9 @@ class filter_table {
 class filter_executor {
  public:
   struct job {
-    std::function<void()> call;  ///< the users' code; it must own all that it uses, because it may outlive everything
-    /// Exactly one of these two is called, on any thread. They must not block.
+    /// Runs the user's filter. It must own all the data that it uses, because it may still run after shutdown.
+    std::function<void()> call;
+    /// Exactly one of `on_success` and `on_failure` is called, on any thread. They must not block.
     std::function<void()> on_success;
     std::function<void(const error&)> on_failure;
   };
@@ -87,7 +89,7 @@ class registry_filters {
   template <typename Items>
   using filter_done = std::function<void(result<Items>)>;
 
-  /// Without an executor, no filter may be added.
+  /// `threads` runs the filters. If it is null, no filter may be added.
   explicit registry_filters(std::unique_ptr<filter_executor> threads = nullptr) : threads_{std::move(threads)} {}
 
   [[nodiscard]] group_table& groups() noexcept { return groups_; }
@@ -95,7 +97,7 @@ class registry_filters {
 
   void filter_group(std::string_view filter_id, std::string group, Ice::StringSeq adapters, const Ice::Current& current,
                     filter_done<Ice::StringSeq> done);
-  /// `list` makes the input of the filters, on their thread.
+  /// Runs the filters for `type` on the proxies that `list` returns. `list` is called on the filters' thread.
   void filter_type(const std::string& type, std::function<proxy_list()> list, const Ice::Current& current,
                    filter_done<proxy_list> done);
 

@@ -30,7 +30,7 @@ struct registry_host_options {
   std::uint64_t seed{};   ///< for the random choices in load balancing and in queries
   /// Each user's account, from IceGrid.Registry.UserAccounts. If unset, no `RegistryUserAccountMapper` is served.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
-  std::shared_ptr<registry_filters> filters;  ///< null if no plug-in can add any
+  std::shared_ptr<registry_filters> filters;  ///< null if no plug-in can add filters
   old_grid* icegrid{nullptr};                 ///< set during a migration from IceGrid; must outlive the communicator
 };
 
@@ -73,11 +73,11 @@ class registry_host final : public registry::listener {
 
   struct callbacks {
     /// These functions add more servants, such as those for administration, before clients are served. They run on the
-    /// background thread. If one returns an error, the process ends.
+    /// background thread. If one returns an error, the process exits.
     std::vector<std::function<result<void>(const servant_context&)>> add_servants;
     /// Called on the background thread once the replica serves clients.
     std::function<void()> on_ready;
-    /// Called when the process must end. `message` describes the failure, and is empty for a clean shutdown. The
+    /// Called when the process must exit. `message` describes the failure, and is empty for a clean shutdown. The
     /// callback runs on any thread, perhaps more than once, and must not block.
     std::function<void(std::string message)> on_end;
   };
@@ -95,12 +95,12 @@ class registry_host final : public registry::listener {
   /// only the internal endpoints are set.
   [[nodiscard]] registry::replica_endpoints endpoints() const;
 
-  /// To be called once, before `start`.
+  /// Sets the service that the servants use. Call this once, before `start`.
   void attach(registry::service& service) noexcept { service_ = &service; }
   /// Starts to accept requests from other replicas.
   void start();
-  /// Makes the endpoints without a host publish the addresses that the machine has now. Call it on the background
-  /// thread.
+  /// Refreshes the published endpoints, so that endpoints configured without a host publish the machine's current
+  /// addresses. Call this on the background thread.
   void publish_current_addresses();
   /// Closes the adapters for clients and servers, so that these programs try other replicas. Does not wait for requests
   /// in progress: the service answers them when it stops. Other replicas stay connected until the communicator is
@@ -123,7 +123,7 @@ class registry_host final : public registry::listener {
   void open_for_founding();
   void open();
   void activate_adapters();
-  /// To be called in a `catch` block. Ends the process, unless the caught exception only results from a shutdown.
+  /// Makes the process exit, unless the current exception was only caused by a shutdown. Call this in a `catch` block.
   void exit_unless_closed();
   [[nodiscard]] result<void> make_adapters();
   void add_own_servants();

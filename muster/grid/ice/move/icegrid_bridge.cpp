@@ -17,7 +17,7 @@ constexpr duration doubt_time = brief_wait / 2;
 constexpr duration bridge_silence_max = std::chrono::seconds{5};
 constexpr duration refusal_shown_time = std::chrono::minutes{1};
 
-/// The type of the user exception in an answer.
+/// Extracts the type name of the user exception that is encoded in `body`.
 std::string exception_name_in(const bytes& body) {
   const std::string text{body.begin(), body.end()};
   const auto first = std::search_n(text.begin(), text.end(), 2, ':');
@@ -128,7 +128,8 @@ void icegrid_bridge::tick() {
   strand_.at(now + bridge_tick_interval, [this] { tick(); });
 }
 
-// Looks up an object that only Muster has. So `ObjectNotFoundException` shows that IceGrid answers.
+// Pings by looking up an object that only Muster has. `ObjectNotFoundException` therefore means that IceGrid is up, and
+// success means that the locator points to Muster by mistake.
 void icegrid_bridge::ping() {
   silent_since_ = std::min(silent_since_, strand_.now());
   const auto note = [this](bool is_muster, const std::string& failure) {
@@ -147,7 +148,7 @@ void icegrid_bridge::ping() {
         } catch (const Ice::ObjectNotFoundException&) {
           note(/*is_muster=*/false, /*failure=*/{});
         } catch (const Ice::Exception&) {
-          // Another replica of IceGrid may answer on a new connection.
+          // Close the connection, so that the next ping can reach another replica of IceGrid.
           if (connection) connection->close(Ice::ConnectionClose::Forcefully);
           note(/*is_muster=*/false, "IceGrid does not answer: " + to_text(failure));
         }

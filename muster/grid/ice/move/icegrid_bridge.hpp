@@ -33,7 +33,7 @@ class icegrid_bridge final : public old_grid {
   [[nodiscard]] std::string trouble() const { return *trouble_.load(); }
   /// Whether IceGrid's port for registrations has answered the last ping.
   [[nodiscard]] bool takes_registrations() const { return takes_registrations_; }
-  /// The servers whose registrations have not reached IceGrid since the last call.
+  /// Returns and clears the set of servers whose registrations could not be delivered to IceGrid.
   [[nodiscard]] std::set<std::string> take_unregistered() {
     return unregistered_.with([](auto& servers) { return std::exchange(servers, {}); });
   }
@@ -47,8 +47,8 @@ class icegrid_bridge final : public old_grid {
     std::function<bool()> is_obsolete;
   };
 
-  /// Wraps `done` to cache each answer, and to use the cached one while IceGrid's registry is unreachable. Its servers
-  /// are then most likely still running.
+  /// Wraps `done`, so that each answer is cached, and the cached answer is used while IceGrid's registry is
+  /// unreachable. IceGrid's servers most likely keep running during such an outage.
   [[nodiscard]] answer_done with_cache(const bytes& params, const answer_done& done);
   void send(std::uint64_t id, const request& asked);
   void finish(std::uint64_t id, std::optional<answer> given);
@@ -65,14 +65,17 @@ class icegrid_bridge final : public old_grid {
   std::atomic<bool> takes_registrations_{false};
   actor_kernel::guarded<std::set<std::string>> unregistered_;
   // Only `strand_` uses the following members.
-  std::vector<std::function<void()>> on_first_contact_;  ///< empty unless the first contact is still awaited
+  /// Callbacks that wait for IceGrid's first answer; empty afterwards.
+  std::vector<std::function<void()>> on_first_contact_;
   std::string ping_failure_;
   std::string registration_failure_;
   std::string refusal_;  ///< describes the last call that IceGrid has rejected
   instant refused_at_{};
   bool is_pinging_registrations_{false};
   std::map<std::uint64_t, open_call> calls_;
-  std::map<bytes, answer> last_answers_;  ///< by parameters; bounded, since only deployed adapters are looked up
+  /// Cached answers, keyed by the request's parameters. The size is bounded, because only deployed adapters are looked
+  /// up.
+  std::map<bytes, answer> last_answers_;
   std::uint64_t last_id_{0};
   instant silent_since_{instant_never};  ///< the time of the first failed call or unanswered ping
   bool is_pinging_{false};

@@ -18,8 +18,8 @@ namespace {
 
 constexpr duration keeper_interval = std::chrono::milliseconds{100};
 constexpr duration read_interval_min = std::chrono::seconds{1};
-/// The pause after a read is this many times the read's duration, so IceGrid spends at most a tenth of its time on
-/// them.
+/// After each read of IceGrid, pause for this many times the read's duration. IceGrid then spends at most a tenth of
+/// its time on these reads.
 constexpr int read_rest_factor = 10;
 /// Stop trying to disable a server once its node has reported it as enabled for this long. Either an operator has
 /// enabled it, or the node got the server from a slave.
@@ -128,7 +128,7 @@ void import_keeper::keep_following() {
     } catch (const Ice::Exception&) {
       outcome = fail(errc::unavailable, "IceGrid cannot be read: {}", to_text(std::current_exception()));
     }
-    if (is_stopping_) return;  // the read may be incomplete
+    if (is_stopping_) return;  // discard the result, because the shutdown may have interrupted the read
     if (!outcome) session_.reset();
     drop_settled_servers(next);
     if (next != *notes_) {
@@ -220,8 +220,8 @@ result<void> import_keeper::repair_servers(const import_notes& notes, server_sta
     const auto* server = state->view.state.find_server(id);
     return server != nullptr && server->entry.server->activation == "always";
   };
-  // A server without the activation mode `always` may never start again. So it is no longer at risk once it is enabled
-  // and registrations work.
+  // Drop a server from `endangered` once it is enabled and registrations work, unless its activation mode is `always`.
+  // Waiting to see it run would not work, because it may never be started.
   std::erase_if(repairs_.endangered, [&](const std::string& id) {
     return !runs_always(id) && can_register && std::ranges::count(seen.disabled, id) == 0 &&
            std::ranges::count(seen.unknown, id) == 0;
@@ -235,7 +235,7 @@ result<void> import_keeper::repair_servers(const import_notes& notes, server_sta
   for (const auto& id : notes.disabled) {
     if (std::ranges::count(seen.unknown, id) != 0) add(repairs_.forgotten, id);
   }
-  // A server of a node that has moved is no longer IceGrid's.
+  // Stop tracking servers that a Muster node reports, because IceGrid no longer manages them.
   for (auto* ids : {&repairs_.endangered, &repairs_.forgotten}) {
     std::erase_if(*ids, [&](const std::string& id) { return state->nodes.servers.find(id) != nullptr; });
   }

@@ -23,8 +23,8 @@ namespace muster::ice {
 /// problems to the replica.
 class import_keeper {
  public:
-  /// Returns null if there is nothing to do. `bridge` is null except during a migration. Call it before the service
-  /// starts.
+  /// Starts the keeper. Returns null if there is no migration and no server to disable. `bridge` is null except during
+  /// a migration. Call this before the service starts.
   [[nodiscard]] static result<std::unique_ptr<import_keeper>> start(const std::filesystem::path& database_directory,
                                                                     const config::property_map& properties,
                                                                     icegrid_bridge* bridge, registry::service& service,
@@ -55,7 +55,7 @@ class import_keeper {
   std::atomic<bool> is_stopping_{false};
   std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
   Ice::CommunicatorPtr communicator_;
-  std::string logged_trouble_;  ///< belongs to `reporter_`
+  std::string logged_trouble_;  ///< the problem that was logged last; used only on the strand `reporter_`
   // Only `follower_` uses these members. That strand makes blocking calls.
   std::optional<import_notes> notes_;
   server_repairs repairs_;

@@ -30,9 +30,9 @@ struct dynamic_entries {
 /// The state of an import from a running IceGrid. It is stored beside the database, in the file `icegrid-import`.
 struct import_notes {
   std::vector<std::string> disabled{};  ///< servers that are disabled in IceGrid, but not yet by Muster's nodes
-  dynamic_entries last_read{};          ///< the result of the last read of IceGrid
+  dynamic_entries last_read{};          ///< IceGrid's dynamic adapters and objects, as they were last read
 
-  /// Fails with `not_found` if there was no such import.
+  /// Reads the file `icegrid-import`. Fails with `not_found` if the database was not imported from a running IceGrid.
   [[nodiscard]] static result<import_notes> load(const std::filesystem::path& database_directory);
   [[nodiscard]] result<void> save(const std::filesystem::path& database_directory) const;
   static void remove(const std::filesystem::path& database_directory);

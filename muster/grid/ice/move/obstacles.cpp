@@ -46,7 +46,8 @@ void check_remembered_ports(const config::property_map& properties, const config
   }
 }
 
-/// Muster's replicas call the stock master with the certificates of the replicas that they replace.
+/// Reports each `IceSSL.TrustOnly` property that could block calls from Muster's replicas to IceGrid's master. Muster's
+/// replicas use the certificates of the IceGrid replicas that they replace.
 void check_trust(const config::property_map& properties, std::vector<std::string>& out) {
   for (const std::string_view suffix :
        {"", ".Client", ".Server", ".Server.IceGrid.Registry.Client", ".Server.IceGrid.Registry.Server"}) {
@@ -61,7 +62,8 @@ void check_trust(const config::property_map& properties, std::vector<std::string
   }
 }
 
-/// IceGrid serves an admin object only on the session's connection.
+/// Returns the `Properties` facet of `admin`, bound to the session's connection, because IceGrid serves admin objects
+/// only on that connection.
 std::shared_ptr<Ice::PropertiesAdminPrx> properties_facet_of(const std::shared_ptr<Ice::ObjectPrx>& admin,
                                                              const admin_client& client) {
   if (!admin) throw Ice::ObjectNotExistException{__FILE__, __LINE__};
@@ -122,7 +124,8 @@ std::vector<std::string> find_obstacles(const config::property_map& properties, 
                     "start the stock node again with IceGrid.Node.CollocateRegistry=0",
                     name, *node));
   }
-  if (name != "Master") return out;  // a slave is replaced, and takes no part in the move
+  // The remaining checks do not apply to IceGrid's slaves, which the migration simply replaces.
+  if (name != "Master") return out;
   if (node) {
     out.push_back(
         fmt::format("the master is collocated with the node '{}', so step 2 restarts that node's servers; import "

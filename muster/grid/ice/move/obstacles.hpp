@@ -17,13 +17,15 @@ namespace muster::ice {
 [[nodiscard]] std::string stock_replica_name(const config::property_map& properties);
 /// The node in whose process this registry runs, if any.
 [[nodiscard]] std::optional<std::string> collocated_node_of(const config::property_map& properties);
-/// The configuration lines that the stock master still needs, so that discovery and Glacier2 find Muster instead.
+/// Returns the configuration lines that must still be added to IceGrid's master, so that discovery and Glacier2 find
+/// Muster instead.
 [[nodiscard]] std::vector<std::string> lines_to_retire(const config::property_map& properties);
-/// Whether this stock node disables any server that fails. False if it does not show its properties.
+/// Whether this icegridnode disables servers that fail (`IceGrid.Node.DisableOnFailure`). Returns false if the node's
+/// properties cannot be read.
 [[nodiscard]] bool disables_on_failure(const admin_client& client, const std::string& node);
 
-/// Returns one sentence for each obstacle, with the configuration line to change. `ports` maps the master's adapters
-/// `Server`, `SessionManager` and `AdminSessionManager` to their current ports, where known.
+/// Returns one sentence for each setting that would break a migration, with the configuration line to change. `ports`
+/// maps the master's adapters `Server`, `SessionManager` and `AdminSessionManager` to their current ports, where known.
 [[nodiscard]] std::vector<std::string> find_obstacles(const config::property_map& properties,
                                                       const config::property_map& ports);
 

@@ -54,7 +54,8 @@ void server_repairs::carry_out(IceGrid::AdminPrx& admin, server_states& seen, bo
   }
   for (const auto& id : std::vector{forgotten}) {
     if (has_id(seen.unknown, id)) continue;
-    // Disable it even if it is disabled now: if that was due to a failure, IceGrid may enable it again.
+    // Disable the server even if it is already disabled: if IceGrid disabled it because of a failure, IceGrid may later
+    // enable it again.
     admin.enableServer(id, /*enabled=*/false);
     if (!has_id(seen.disabled, id)) {
       // Ignore a failure, because the server may not be running.

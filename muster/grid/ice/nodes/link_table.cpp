@@ -21,7 +21,7 @@ std::string describe_close(const Ice::ConnectionPtr& connection) {
   try {
     connection->throwException();
   } catch (const Ice::CloseConnectionException&) {
-    // The peer closed it cleanly.
+    // The peer closed the connection gracefully, so use the default text below.
   } catch (const Ice::LocalException&) {
     return to_text(std::current_exception());
   }
@@ -38,7 +38,8 @@ struct link_table::link {
   std::atomic<bool> is_closing{false};
   std::string close_reason;  ///< guarded by the table's mutex
 
-  // These two need no lock: only `receive` uses them, and Ice dispatches the requests of a connection one at a time.
+  // `incoming` and `incoming_bytes_max` need no lock: only `receive` uses them, and Ice dispatches the requests of a
+  // connection one at a time.
   bytes incoming;
   std::size_t incoming_bytes_max{first_message_bytes_max};
 };

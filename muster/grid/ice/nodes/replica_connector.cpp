@@ -12,7 +12,8 @@ namespace muster::ice {
 namespace {
 
 constexpr int link_timeout_ms = 10'000;
-/// Shorter than the node's timeout for a handshake, so that the log has the cause for each address.
+/// The timeout for connecting to a replica. It is shorter than the node's handshake timeout, so that it expires first
+/// and the log shows why each address failed.
 constexpr duration link_connect_timeout = std::chrono::milliseconds{4500};
 
 }  // namespace

@@ -17,8 +17,8 @@ constexpr std::chrono::duration<int, std::milli> search_timeout{3000};
 constexpr std::size_t locators_max = 1024;
 constexpr std::size_t addresses_of_locator_max = 64;
 
-/// Whether a TLS failure means that the certificate is from another CA. IceSSL passes on only OpenSSL's text. A
-/// signature failure occurs if two CAs have the same name.
+/// Whether a TLS failure means that the certificate is from another CA. This has to match OpenSSL's text, because
+/// IceSSL provides no error code. A signature failure occurs if two CAs have the same name.
 bool is_about_authority(std::string_view reason) {
   const auto mentions = [&](std::string_view words) { return reason.find(words) != reason.npos; };
   return mentions("signed certificate") || mentions("issuer certificate") || mentions("certificate signature failure");
@@ -187,7 +187,7 @@ void replica_search::forget(const std::set<std::string>& strangers) {
 void replica_search::forget_all_but(const std::vector<node_protocol::member>& members) {
   std::set<std::pair<std::string, int>> kept;
   for (const auto& member : members) {
-    if (member.client.is_null()) return;  // this member's locator is unknown, so keep them all
+    if (member.client.is_null()) return;  // any known locator could be this member's, so forget none
     for (const auto& endpoint : ip_endpoints_of(member.client.view())) kept.emplace(endpoint.host, endpoint.port);
   }
   const auto is_in_use = [this](const auto& address) { return connected_replicas_.contains(address.second.replica); };
@@ -210,7 +210,7 @@ std::map<std::string, std::string> replica_search::failures() {
   return out;
 }
 
-/// Returns an empty string if the failure is not worth a line in the log.
+/// Describes a failed request for the log. Returns an empty string if the failure should not be logged.
 std::string replica_search::describe_failure(const failed_attempt& attempt) const {
   const auto& failure = attempt.cause;
   try {

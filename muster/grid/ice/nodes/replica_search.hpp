@@ -31,13 +31,13 @@ class replica_search {
   void add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin);
   /// Adds the locator of the replica in this process, which needs no connection.
   void add_collocated(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// Asks each address for its replica's endpoints, unless a request is pending there. Does not wait. See
-  /// `grid_node::ready` for the arguments of this function and the next two.
+  /// Requests the replica's internal endpoints at each known address that has no pending request. Does not wait.
+  /// `grid_node::ready` describes the arguments of `ask`, `forget` and `forget_all_but`.
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
   void forget_all_but(const std::vector<node_protocol::member>& members);
-  /// Makes the search query each new locator as soon as it learns of it, so that `locator_of` knows it. Call it before
-  /// `ask`.
+  /// Makes the search query each new locator immediately, so that `locator_of` can return that locator. Call this
+  /// before `ask`.
   void ask_all_locators() noexcept { asks_all_ = true; }
   /// Returns the locator of a replica, or null if none is known. `replica` is the text of the replica's internal
   /// endpoints.
@@ -47,8 +47,8 @@ class replica_search {
 
  private:
   struct known_address {
-    std::shared_ptr<Ice::LocatorPrx> locator{};  ///< for `locator_of`
-    bool is_exact{true};                         ///< `locator` leads only to this address
+    std::shared_ptr<Ice::LocatorPrx> locator{};  ///< the proxy that `locator_of` returns
+    bool is_exact{true};                         ///< true if `locator` can connect to no other address
     std::string replica{};                       ///< the internal endpoints in this address's last answer
     std::string last_replica{};                  ///< like `replica`, but kept after a failure
     std::set<std::string> replica_hosts{};       ///< the hosts in `replica`
@@ -58,21 +58,22 @@ class replica_search {
   struct known_locator {
     std::shared_ptr<Ice::ObjectPrx> locator;
     grid_node::found_by origin{};
-    peer_address listed{};  ///< has no endpoint if the locator is an object in this process
+    peer_address listed{};  ///< the unresolved address; it has no endpoint if the locator is in this process
     bool is_resolving{false};
-    std::map<std::string, known_address> addresses{};  ///< by their text; empty until the first search
+    /// The resolved addresses, keyed by their text; empty until the first search.
+    std::map<std::string, known_address> addresses{};
   };
 
-  /// The caller of these two functions must hold `mutex_`.
+  /// The caller of `resolve` and `ask_at` must hold `mutex_`.
   void resolve(const std::string& endpoint, known_locator& entry);
   void ask_at(const std::string& endpoint, known_locator& entry, const std::vector<peer_address>& found);
   void handle_answer(const std::string& endpoint, grid_node::found_by origin, const peer_contact& peer);
   void handle_failure(const std::string& endpoint, const failed_attempt& attempt);
   void ask_for_locators(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// The caller of these two functions must hold `mutex_`. `finish_request` returns null if the address has been
-  /// forgotten meanwhile.
+  /// Marks the request to `address` as finished, and returns the address's entry, or null if the entry has been removed
+  /// meanwhile. The caller must hold `mutex_`.
   [[nodiscard]] known_address* finish_request(const std::string& endpoint, const peer_address& address);
-  /// Whether the address belongs to a replica that answers at another one.
+  /// Whether `address` belongs to a replica that answers at a different address. The caller must hold `mutex_`.
   [[nodiscard]] bool is_alias(const peer_address& address) const;
   [[nodiscard]] std::string describe_failure(const failed_attempt& attempt) const;
 

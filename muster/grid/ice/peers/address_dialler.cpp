@@ -9,13 +9,15 @@
 
 namespace muster::ice {
 
-/// One call of `dial`. The object lives until Ice's last callback, which may come after the deadline.
+/// The state of one connection attempt, started by `dial`. The object lives until Ice's last callback, which may come
+/// after the deadline.
 class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
  public:
   attempt(address_dialler& owner, const peer_address& address, peer_request request, outcome_handler done)
       : owner_{owner}, request_{std::move(request)}, done_{std::move(done)}, peer_{address, nullptr, nullptr} {
     if (!address.endpoint) return;
-    // A connection whose certificate was checked for one name must not be reused for another.
+    // Add the host name to the connection id, so that Ice does not reuse a connection whose certificate was verified
+    // for a different name.
     const auto id = request_.proxy->ice_getConnectionId() + (owner_.checks_host_of(address) ? address.name : "");
     request_.proxy =
         request_.proxy->ice_endpoints({address.endpoint})->ice_connectionId(id)->ice_connectionCached(false);
@@ -47,7 +49,7 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     has_joined_earlier_attempt_ = owner_.connecting_.contains(key_);
     owner_.connecting_.insert(key_);
     try {
-      // Without an invocation timeout, Ice calls back only when the handshake has ended.
+      // Disable the invocation timeout, so that Ice calls back only when the handshake has finished.
       request_.proxy->ice_invocationTimeout(-1)->ice_getConnectionAsync(on_strand(&attempt::handle_connected),
                                                                         on_strand(&attempt::handle_connect_failure));
     } catch (const Ice::Exception&) {
@@ -75,8 +77,8 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     const bool is_turned_away =
         tls_ && tls_->finished_handshakes != earlier_handshakes_ && is_one_of<Ice::ConnectionLostException>(cause);
     end_connecting();
-    // A close right after the handshake counts as a rejection only on the retry. The first time, the peer may just have
-    // been killed.
+    // If the peer closes the connection right after the TLS handshake, report a rejection only if the retry fails that
+    // way. On the first try, the peer may just have been killed.
     if (is_turned_away && has_retried_) {
       return finish(
           tl::unexpected{failed_attempt{peer_.address, cause, failed_attempt::finding::closed_after_handshake}});
@@ -113,7 +115,8 @@ class address_dialler::attempt : public std::enable_shared_from_this<attempt> {
     if (peer_.connection && is_one_of<Ice::InvocationTimeoutException>(cause)) {
       peer_.connection->close(Ice::ConnectionClose::Forcefully);
     }
-    // An old connection may have ended while this process was suspended, and Ice notices that only at the next request.
+    // Retry once if the connection was closed. A cached connection may have closed while this process was suspended,
+    // which Ice notices only at the next request.
     const bool has_ended = is_one_of<Ice::ConnectionLostException, Ice::CloseConnectionException,
                                      Ice::ConnectionTimeoutException, Ice::ConnectionManuallyClosedException>(cause);
     has_ended ? retry_once(cause) : give_up(cause);

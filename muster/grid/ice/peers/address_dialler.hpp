@@ -17,9 +17,10 @@ class address_dialler {
 
   address_dialler(const Ice::CommunicatorPtr& communicator, std::shared_ptr<os::strand> strand);
 
-  /// Only the strand may call it. It calls `done` once, in a later task and by the deadline.
+  /// Starts an attempt to connect to `address`. `done` is called once, asynchronously and no later than `deadline`.
+  /// Call this only on the strand.
   void dial(const peer_address& address, peer_request request, instant deadline, outcome_handler done);
-  /// Whether TLS compares the certificate at this address with its host. Any thread may call it.
+  /// Whether TLS verifies that the peer's certificate matches the host of `address`. Thread-safe.
   [[nodiscard]] bool checks_host_of(const peer_address& address) const;
 
  private:

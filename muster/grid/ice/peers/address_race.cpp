@@ -52,7 +52,7 @@ address_race::address_race(ports dependencies, peer_request request, std::functi
 
 void address_race::start() {
   if (endpoints_.empty()) return add({peer_address{request_.proxy->ice_toString()}});
-  // Two peers can list the same address, and must not get each other's connection.
+  // Add the peer's key to the connection id, so that two peers that list the same address do not share a connection.
   request_.proxy = request_.proxy->ice_connectionId(request_.proxy->ice_getConnectionId() + key_);
   for (const auto& endpoint : endpoints_) {
     ports_.resolver.resolve(endpoint, deadline_, std::bind_front(&address_race::add, shared_from_this()));
@@ -96,7 +96,8 @@ void address_race::identify(const peer_contact& peer, const proxy_handler& done,
   const bool is_identified = peer.connection && peer.connection == last_winner_.connection.lock();
   if (!request_.question || !has_choice || is_identified) return done(nullptr);
   request_.question(peer, done, [done, failed](const std::exception_ptr& cause) {
-    // An older release does not support the question. Assume that it is the wanted peer.
+    // An older release lacks the operation that identifies a peer. In that case, assume that the right peer has
+    // answered.
     is_one_of<Ice::OperationNotExistException, Ice::UnknownException>(cause) ? done(nullptr) : failed(cause);
   });
 }
@@ -138,7 +139,8 @@ void address_race::handle_failure(std::size_t number, const failed_attempt& fail
 void address_race::give_up() {
   unreached_peer out{.attempts = {}, .is_down = is_peer_down_};
   for (const auto& [number, failure] : failures_) out.attempts.push_back(failure);
-  if (out.attempts.empty()) out.attempts.push_back(silence_at(addresses_.front()));  // DNS has used up the time
+  // The DNS lookup used up the timeout, so no attempt was started.
+  if (out.attempts.empty()) out.attempts.push_back(silence_at(addresses_.front()));
   std::ranges::stable_sort(out.attempts, {}, [](const failed_attempt& one) {
     return std::tuple{one.address.is_own(), !one.is_rejection(), is_one_of<Ice::TimeoutException>(one.cause)};
   });

@@ -12,7 +12,8 @@
 
 namespace muster::ice {
 
-/// Carries out one call of `peer_connector::connect`, by driving an `attempt_schedule`. Only the strand may call it.
+/// Tries a peer's addresses concurrently for one call of `peer_connector::connect`, at the times that an
+/// `attempt_schedule` chooses. Use it only on the strand.
 class address_race : public std::enable_shared_from_this<address_race> {
  public:
   /// The address and the connection on which a peer last answered.
@@ -20,12 +21,12 @@ class address_race : public std::enable_shared_from_this<address_race> {
     std::string address;
     std::weak_ptr<Ice::Connection> connection;
   };
-  /// These outlive all tasks of the strand.
+  /// The race's dependencies, which outlive all tasks of the strand.
   struct ports {
     os::strand& strand;
     endpoint_resolver& resolver;
     address_dialler& dialler;
-    std::map<std::string, winner>& winners;  ///< by `peer_key_of`
+    std::map<std::string, winner>& winners;  ///< where each peer last answered, keyed by `peer_key_of`
   };
 
   address_race(ports dependencies, peer_request request, std::function<void(const peer_outcome&)> done);
@@ -48,8 +49,9 @@ class address_race : public std::enable_shared_from_this<address_race> {
   const instant deadline_;
   winner last_winner_;
   attempt_schedule schedule_;
-  std::vector<peer_address> addresses_;  ///< by their numbers in the schedule
-  /// Also by their numbers in the schedule. A running attempt is recorded as a timeout until it ends.
+  std::vector<peer_address> addresses_;  ///< indexed by the candidate's number in `schedule_`
+  /// The failure of each attempt, keyed by the candidate's number in `schedule_`. A running attempt is recorded as a
+  /// timeout until it finishes.
   std::map<std::size_t, failed_attempt> failures_;
   bool is_peer_down_{false};
   os::strand::timer timer_;

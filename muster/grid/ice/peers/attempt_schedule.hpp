@@ -11,7 +11,7 @@
 
 namespace muster::ice {
 
-/// Decides when to try which address of a peer, and when to give up. It is a core without I/O.
+/// Decides when to try which address of a peer, and when to give up. The class does no I/O itself.
 ///
 /// As in Happy Eyeballs (RFC 8305), an attempt starts when an earlier one fails or after a delay, and the earlier ones
 /// continue. All attempts start within one `stagger`, so the last address has most of the timeout, however many dead
@@ -24,7 +24,7 @@ class attempt_schedule {
   static constexpr std::size_t attempts_max = 64;
 
   struct candidate {
-    unsigned rank{0};  ///< lower ranks start first, and equal ones in the order of their arrival
+    unsigned rank{0};  ///< lower ranks start first; equal ranks start in the order in which they were added
     /// A fallback starts only when all others have failed, or after half of the timeout. So a plain connection does not
     /// win against one with TLS merely because it is faster.
     bool is_fallback{false};
@@ -36,7 +36,8 @@ class attempt_schedule {
   /// Adds the addresses of one endpoint. All candidates are numbered from 0, in the order of their arrival.
   void handle_lookup(std::span<const candidate> found, instant now);
   void handle_failure(std::size_t number, instant now);
-  /// The peer's host has refused a connection.
+  /// Starts the remaining attempts now, and gives them at most `down_grace`. Call this when the peer's host has refused
+  /// a connection.
   void handle_peer_down(instant now) noexcept;
 
   /// Returns the number of a candidate to try now. Call it until it returns nothing.
@@ -58,7 +59,7 @@ class attempt_schedule {
   std::vector<attempt> attempts_;
   std::size_t pending_lookups_;
   instant next_start_;
-  instant last_start_;  ///< all candidates that may start have started by then
+  instant last_start_;  ///< the time by which all eligible candidates must have started
   instant fallback_at_;
   instant deadline_;
 };

@@ -38,8 +38,8 @@ void endpoint_resolver::resolve(const Ice::EndpointPtr& endpoint, instant deadli
 }
 
 bool endpoint_resolver::needs_lookup(const peer_address& listed) const {
-  // Leave the name to Ice in two cases: WebSocket sends it in the `Host` header, and a network proxy hides the address
-  // from `net::tls_dial`.
+  // Let Ice resolve the name itself in two cases: for WebSocket, which needs the name for its `Host` header, and with a
+  // SOCKS or HTTP proxy, which hides the peer's address from `net::tls_dial`.
   const auto type = listed.endpoint->getInfo()->type();
   return (type == Ice::TCPEndpointType || type == Ice::SSLEndpointType) && !listed.host.empty() &&
          !os::is_numeric_host(listed.host) && properties_->getProperty("Ice.SOCKSProxyHost").empty() &&

@@ -12,16 +12,16 @@
 
 namespace muster::ice {
 
-/// Turns an endpoint into its addresses. It looks the name up each time. If DNS fails or is slow, it uses the last
-/// result, so an outage of DNS does not make running peers look absent. Only the strand may call it.
+/// Resolves an endpoint's host name to addresses, with a new DNS lookup each time. If DNS fails or is slow, the last
+/// result is used, so that a DNS outage does not make running peers unreachable. Use this class only on the strand.
 class endpoint_resolver {
  public:
   using addresses_handler = std::function<void(const std::vector<peer_address>&)>;
 
   endpoint_resolver(Ice::CommunicatorPtr communicator, std::shared_ptr<os::strand> strand);
 
-  /// Calls `done` once, by the deadline, and perhaps before it returns. A name that has no address gives one entry that
-  /// `is_unresolved`.
+  /// Resolves `endpoint` and calls `done` once, no later than `deadline` and possibly before this function returns. If
+  /// the name has no address, `done` gets one entry whose `is_unresolved` is true.
   void resolve(const Ice::EndpointPtr& endpoint, instant deadline, addresses_handler done);
 
  private:
@@ -33,7 +33,7 @@ class endpoint_resolver {
   const Ice::PropertiesPtr properties_;
   const std::shared_ptr<os::strand> strand_;
   os::host_lookups lookups_;
-  std::map<std::string, std::vector<std::string>> last_hosts_;  ///< by name
+  std::map<std::string, std::vector<std::string>> last_hosts_;  ///< the last DNS result for each host name
 };
 
 }  // namespace muster::ice

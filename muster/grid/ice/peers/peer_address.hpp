@@ -14,9 +14,10 @@ namespace muster::ice {
 struct peer_address {
   std::string listed{};  ///< the text of the endpoint in the proxy
   std::string name{};    ///< the host name that was looked up, if any
-  std::string host{};    ///< empty if that lookup has failed
+  std::string host{};    ///< the resolved address or the listed host; empty if the DNS lookup failed
   int port{0};
-  /// The endpoint with `host`. Null if Ice must locate the object, for example one in this process.
+  /// The endpoint to connect to, with `host` as its host. Null if Ice must locate the object itself, for example
+  /// because it is in this process.
   Ice::EndpointPtr endpoint{};
 
   [[nodiscard]] bool is_unresolved() const noexcept { return host.empty() && !name.empty(); }
@@ -24,7 +25,7 @@ struct peer_address {
   [[nodiscard]] bool is_ipv6() const noexcept { return host.find(':') != std::string::npos; }
   /// Whether the address belongs to this machine.
   [[nodiscard]] bool is_own() const;
-  /// For example "tcp -h registry.example.org -p 4061 -t 60000 (10.0.0.1)".
+  /// The address as text for messages, for example "tcp -h registry.example.org -p 4061 -t 60000 (10.0.0.1)".
   [[nodiscard]] std::string text() const;
 };
 

@@ -36,7 +36,7 @@ peer_connector::~peer_connector() { strand_->stop(); }
 
 void peer_connector::destroy() {
   strand_->stop();
-  parts_.reset();  // its pending lookups have handlers, which may own this connector
+  parts_.reset();  // breaks a reference cycle: the handlers of pending lookups may own this connector
 }
 
 void peer_connector::connect(peer_request request, std::function<void(const peer_outcome&)> done) {
@@ -74,7 +74,8 @@ std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request) {
     if (!outcome) std::rethrow_exception(outcome.error().attempts.front().cause);
     return outcome->proxy;
   } catch (const std::future_error&) {
-    throw Ice::CommunicatorDestroyedException{__FILE__, __LINE__};  // its destruction has dropped the handler
+    // The promise is broken because destroying the communicator dropped the handler.
+    throw Ice::CommunicatorDestroyedException{__FILE__, __LINE__};
   }
 }
 

@@ -14,18 +14,20 @@ class strand;
 
 namespace muster::ice {
 
-/// Reaches peers for replicas, nodes, agents and commands. Ice itself tries addresses one after another, so that one
-/// dead address uses up the whole timeout. See docs/internals/adr/0056-one-connector-reaches-all-peers.md.
+/// Connects replicas, nodes, agents and commands to their peers, trying a peer's addresses concurrently. Ice itself
+/// tries addresses one after another, so that one dead address uses up the whole timeout. See
+/// docs/internals/adr/0056-one-connector-reaches-all-peers.md.
 ///
-/// A session wants one peer, and calls `connect`. A search wants every peer behind a list of names, so it calls
-/// `resolve`, and then `ask` for each address.
+/// To reach one peer, call `connect`. To reach every peer behind a list of names, call `resolve`, and then `ask` for
+/// each address.
 ///
 /// Any thread may call the functions, and none of them blocks. Each handler runs once, on the connector's thread, and
-/// must neither block nor throw. The connector is a plug-in of its communicator, so no handler runs after that has been
-/// destroyed.
+/// must neither block nor throw. The connector is a plug-in of its communicator, so no handler runs after the
+/// communicator has been destroyed.
 class peer_connector final : public Ice::Plugin {
  public:
-  /// Returns the communicator's connector, which the first call creates. A handler must not call it.
+  /// Returns the communicator's connector, which the first call creates. Do not call this from one of the connector's
+  /// callbacks.
   [[nodiscard]] static std::shared_ptr<peer_connector> of(const Ice::CommunicatorPtr& communicator);
 
   explicit peer_connector(const Ice::CommunicatorPtr& communicator);
@@ -35,12 +37,12 @@ class peer_connector final : public Ice::Plugin {
   /// peer: the address that worked last is tried first, and an address at which another peer answers counts as failed.
   /// Without a `question`, any peer is accepted.
   void connect(peer_request request, std::function<void(const peer_outcome&)> done);
-  /// See `endpoint_resolver`.
+  /// Resolves the endpoint's host name, and passes the addresses to `done`; see `endpoint_resolver`.
   void resolve(Ice::EndpointPtr endpoint, duration timeout, std::function<void(const std::vector<peer_address>&)> done);
-  /// Asks the request's question at this address, instead of the proxy's endpoints.
+  /// Connects to `address`, ignoring the endpoints of `request.proxy`, and runs `request.question` there.
   void ask(peer_address address, peer_request request, std::function<void(const attempt_outcome&)> done);
   /// Whether TLS must check the host name from which the address was resolved. If so, only this connector can connect
-  /// to the numeric address. Only a handler may call it.
+  /// to the numeric address. Call this only from one of the connector's callbacks.
   [[nodiscard]] bool must_check_name_of(const peer_address& address) const;
 
   void initialize() override {}
@@ -53,8 +55,8 @@ class peer_connector final : public Ice::Plugin {
   std::unique_ptr<parts> parts_;
 };
 
-/// `peer_connector::connect` for commands. Blocks, and returns the proxy bound to a connection, with the request's
-/// timeout for its invocations. Throws the most informative of the attempts' Ice exceptions.
+/// A blocking form of `peer_connector::connect`, for command-line tools. Returns the proxy bound to a connection, with
+/// the request's timeout for its invocations. Throws the most informative of the attempts' Ice exceptions.
 [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> connect_or_throw(peer_request request);
 
 }  // namespace muster::ice

@@ -29,7 +29,8 @@ peer_question ask_for_replica_of(std::string instance_name) {
 }
 
 bool failed_attempt::is_rejection() const {
-  // IceSSL reports a peer's alert as a protocol error. Only OpenSSL's text tells it from a port without TLS.
+  // IceSSL reports both a peer's TLS alert and a port without TLS as a `ProtocolException`. Only OpenSSL's text
+  // distinguishes the two cases.
   return found == finding::closed_after_handshake || is_one_of<Ice::SecurityException>(cause) ||
          (is_one_of<Ice::ProtocolException>(cause) && to_text(cause).find("alert") != std::string::npos);
 }

@@ -26,14 +26,15 @@ struct peer_contact {
 
 using proxy_handler = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
 using exception_handler = std::function<void(const std::exception_ptr&)>;
-/// Asks who is at the other end of a connection. The answer is a proxy with the endpoints that this peer publishes.
+/// A remote call that identifies the peer at the other end of a connection. Its result is a proxy with the endpoints
+/// that the peer publishes.
 using peer_question = std::function<void(const peer_contact&, const proxy_handler&, const exception_handler&)>;
 
-/// These questions ask a replica for its internal or its client endpoints. Each needs a connection to an endpoint of
-/// that kind.
+/// Two `peer_question` functions, which request a replica's internal endpoints and its client endpoints. Each needs a
+/// connection to an endpoint of the same kind.
 void ask_for_internal_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
 void ask_for_client_endpoints(const peer_contact& peer, const proxy_handler& done, const exception_handler& failed);
-/// The question for a locator, which returns the internal endpoints of its replica.
+/// Returns a `peer_question` that asks a locator for the internal endpoints of the locator's own replica.
 [[nodiscard]] peer_question ask_for_replica_of(std::string instance_name);
 
 struct failed_attempt {
@@ -50,16 +51,18 @@ struct failed_attempt {
   [[nodiscard]] std::string reason() const;
 };
 
-/// The failure of an address that has not answered in time, or whose name has not been resolved.
+/// Returns the failure to report if `address` gives no answer: a DNS error if its name is unresolved, and otherwise a
+/// timeout.
 [[nodiscard]] failed_attempt silence_at(const peer_address& address);
 
 struct unreached_peer {
   /// Never empty. The most informative failure comes first: TLS rejections, then other errors such as a refused
   /// connection, then timeouts. This machine's own addresses come last.
   std::vector<failed_attempt> attempts;
-  bool is_down{false};  ///< its host has refused the connection, so the other addresses got only a short time
+  /// True if the peer's host refused the connection, which shortened the wait for its other addresses.
+  bool is_down{false};
 
-  /// Each address with its cause.
+  /// Lists each address and why it failed, in one line.
   [[nodiscard]] std::string text() const;
 };
 
@@ -74,7 +77,7 @@ struct peer_request {
   /// Set this if the caller has an alternative to this peer. The peer then counts as down once any numeric endpoint on
   /// another machine refuses the connection.
   bool fails_fast{false};
-  /// Reports a rejection at once, while the attempts at other addresses continue.
+  /// Called immediately for each TLS rejection, while the attempts at other addresses continue.
   std::function<void(const failed_attempt&)> on_rejection{};
 };
 

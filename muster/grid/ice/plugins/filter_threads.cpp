@@ -51,7 +51,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
   struct lane_state {
     std::string name;
     clock::time_point quiet_until;                           ///< no failure is logged before this time
-    std::map<std::uint64_t, std::function<void()>> waiting;  ///< by the job's number
+    std::map<std::uint64_t, std::function<void()>> waiting;  ///< the queued calls, keyed by job number
     std::size_t thread_count{0};
     std::size_t idle_count{0};
     std::condition_variable has_work;
@@ -128,7 +128,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
     if (finished) outcome ? finished.mapped().work.on_success() : finished.mapped().work.on_failure(outcome.error());
   }
 
-  /// All jobs have the same timeout, so the oldest expires first.
+  /// Fails the jobs that exceed their deadline. It watches only the oldest job, because all jobs have the same timeout.
   void watch_deadlines() {
     std::unique_lock lock{mutex_};
     while (!unanswered_.empty()) {

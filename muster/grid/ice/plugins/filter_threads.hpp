@@ -11,18 +11,18 @@
 
 namespace muster::ice {
 
-/// Runs filters with a separate queue and separate threads for each lane. Threads start on demand.
+/// Runs plug-ins' filters. Each lane (one filter id or type) has its own queue and threads. Threads start on demand.
 class filter_threads final : public filter_executor {
  public:
   struct limits {
     std::size_t threads_per_lane{32};
     std::size_t waiting_per_lane{10'000};
-    duration timeout{std::chrono::seconds{10}};  ///< from `run` until `call` has returned
+    duration timeout{std::chrono::seconds{10}};  ///< the time limit of a job, including its time in the queue
     /// How long `close` waits for the calls in progress.
     duration close_timeout{std::chrono::seconds{2}};
   };
 
-  /// The log gets each lane's failures, at most one in ten seconds. It is not used after `close`.
+  /// Failures are written to `log`, at most once in ten seconds for each lane. `log` is not used after `close`.
   filter_threads(limits bounds, event_log& log);
   filter_threads(const filter_threads&) = delete;
   filter_threads& operator=(const filter_threads&) = delete;

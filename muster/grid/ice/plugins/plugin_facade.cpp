@@ -23,14 +23,14 @@ T value_or_throw(registry::admin_result<T> outcome) {
   return *std::move(outcome);
 }
 
-/// Answers from the node's last report, which is at most a second old. Waits only for a node that is about to connect.
+/// Describes a node from its last report, which is at most a second old. Blocks only if the node is about to connect.
 registry::node_description describe_node(const session_host& host, const std::string& name) {
   const auto answer = std::make_shared<std::promise<registry::admin_result<registry::node_description>>>();
   host.administration().describe_node(name, [answer](const auto& outcome) { answer->set_value(outcome); });
   return value_or_throw(answer->get_future().get());
 }
 
-/// The server itself or one of its services, whichever has the adapter; null if none has.
+/// Returns the descriptor of the server or IceBox service that defines `adapter`, or null if there is none.
 const IceGrid::CommunicatorDescriptor* owner_of(const IceGrid::ServerDescriptor& server, const std::string& adapter) {
   const auto has_adapter = [&](const IceGrid::CommunicatorDescriptor& communicator) {
     return std::ranges::count(communicator.adapters, adapter, &IceGrid::AdapterDescriptor::id) != 0;
@@ -69,7 +69,8 @@ IceGrid::ServerInfo plugin_facade::getServerInfo(const std::string& id) const {
   });
 }
 
-// As in IceGrid, the next three and `getPropertyForAdapter` return "" for an unknown adapter.
+// As in IceGrid, `getAdapterServer`, `getAdapterNode`, `getAdapterApplication` and `getPropertyForAdapter` return ""
+// for an unknown adapter.
 
 std::string plugin_facade::getAdapterServer(const std::string& adapter) const {
   return with_replica([&](const session_host&, const published_state& state) {

@@ -13,8 +13,8 @@ namespace muster::ice {
 class session_host;
 
 /// Gives plug-ins access to the registry; they get it from `IceGrid::getRegistryPluginFacade()`. Any thread may call
-/// it. Filters can be added and removed at any time. The other functions throw `RegistryUnreachableException` unless
-/// the replica serves.
+/// it. Filters can be added and removed at any time. The other functions throw `RegistryUnreachableException` while the
+/// replica is starting or stopping.
 class plugin_facade final : public IceGrid::RegistryPluginFacade {
  public:
   explicit plugin_facade(std::shared_ptr<registry_filters> filters) : filters_{std::move(filters)} {}

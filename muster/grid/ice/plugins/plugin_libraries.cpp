@@ -17,7 +17,7 @@ namespace {
 
 using facade_setter = void (*)(const std::shared_ptr<IceGrid::RegistryPluginFacade>&);
 
-/// IceGrid::setRegistryPluginFacade(const std::shared_ptr<RegistryPluginFacade>&)
+/// The mangled name of `IceGrid::setRegistryPluginFacade(const std::shared_ptr<RegistryPluginFacade>&)`.
 constexpr const char* setter_symbol =
     "_ZN7IceGrid23setRegistryPluginFacadeERKSt10shared_ptrINS_20RegistryPluginFacadeEE";
 constexpr const char* cpp98_library = "libIce.so." ICE_SO_VERSION;
@@ -38,8 +38,8 @@ result<std::map<std::string, facade_setter>> find_registry_plugins(const config:
     const IceInternal::DynamicLibraryPtr library = new IceInternal::DynamicLibrary;
     if (words.empty() || library->loadEntryPoint(words.front()) == nullptr) continue;
     if (::dlopen(cpp98_library, RTLD_LAZY | RTLD_NOLOAD) != nullptr) {
-      // Exit without running static destructors. They would crash, because both mappings have objects of the same
-      // names.
+      // Skip static destructors at exit. They would crash, because Ice's C++98 and C++11 libraries define static
+      // objects with the same names.
       ::on_exit([](int status, void*) { std::_Exit(status); }, nullptr);
       return fail(errc::incompatible, "{}={}: the plug-in is built for Ice's C++98 mapping; {}", name, value,
                   plugin_rebuild_advice);

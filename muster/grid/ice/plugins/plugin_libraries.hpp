@@ -9,7 +9,7 @@
 
 /// A *registry plug-in* is an Ice plug-in that links libIceGrid++11, from which it gets the facade. This program must
 /// not link that library, whose skeletons have the same names as Muster's. So these functions load the library of each
-/// `Ice.Plugin.*` property before Ice does, and look for the facade's setter among the libraries that it brings.
+/// `Ice.Plugin.*` property before Ice does, and look for the facade's setter in that library's dependencies.
 namespace muster::ice {
 
 /// Passes `facade` to each registry plug-in. Call it before the communicator is made. Fails for a plug-in of Ice's

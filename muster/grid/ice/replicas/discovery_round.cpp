@@ -30,7 +30,8 @@ replica_transport::discovery_round::discovery_round(std::shared_ptr<replica_tran
 replica_transport::discovery_round::~discovery_round() {
   forget_strangers();
   complete();
-  // It is normal that some replicas are down. Log them only on a slave without a master, or on a starting master.
+  // Log unreachable replicas only if this replica is a slave without a master, or a master that is starting. At other
+  // times it is normal that some replicas are down.
   const bool needs_others = question_.from.role == replication::role::slave ||
                             (question_.from.phase == replication::phase::asking && !question_.remembered.empty());
   const bool is_outage = needs_others && !has_found_master_;
@@ -71,8 +72,8 @@ void replica_transport::discovery_round::update(const std::function<void()>& cha
   if (!is_complete_ && awaited_ == 0 && ledger_.is_settled()) complete();
 }
 
-// Reports rejections before the round ends. The replication core decides at its own deadline, even if a dead address
-// keeps the round open.
+// Reports rejected certificates without waiting for the end of the round. An unreachable address may keep the round
+// open past the deadline at which the replication core makes its decision.
 void replica_transport::discovery_round::report_rejections() const {
   for (const auto& contact : ledger_.contacts()) {
     if (contact.outcome == replication::reach::rejected) transport_->service().handle_contact(contact, question_.round);
@@ -121,11 +122,12 @@ void replica_transport::discovery_round::ask_default_locator() {
   if (!transport_->options_.locator_is_discovered) {
     return ask_locator(locator, source::configured, {.is_configured = true, .is_listed = true});
   }
-  // The discovery plug-in's locator is an object in this process and has no endpoints, so ask it for those of all
-  // replicas.
+  // The discovery plug-in's locator is an object in this process and has no endpoints, so ask it for the endpoints of
+  // all replicas.
   const auto plugin = locator->ice_invocationTimeout(timeout_ms_);
   const Ice::Identity id{"Locator", transport_->options_.instance_name};
-  // Any grid on the network can answer a discovery, so the answer must not keep a master from starting.
+  // On a starting master, do not treat discovered locators as configured. Any grid on the network can answer a
+  // multicast discovery, and such an answer must not keep the master from starting.
   const trail way{.is_configured = question_.from.phase != replication::phase::asking};
   await<proxy>([&](const auto& done, const auto& failed) { plugin->findObjectByIdAsync(id, done, failed); },
                [this, way](const proxy& all_locators) {
@@ -139,7 +141,8 @@ void replica_transport::discovery_round::ask_locator(const proxy& locator, sourc
   const bool is_elsewhere = origin == source::recorded && !std::ranges::all_of(endpoints, is_own);
   const auto target = locator->ice_locator(nullptr)->ice_connectionId("muster-search")->ice_timeout(timeout_ms_);
   for (const auto& endpoint : endpoints) {
-    // An answer at an address that both machines have, such as 172.17.0.1, says nothing about the known replica.
+    // If this machine has the same address, such as Docker's 172.17.0.1, do not attribute an answer from there to the
+    // recorded replica.
     const trail way_there = is_elsewhere && is_own(endpoint) ? trail{} : way;
     await<std::vector<peer_address>>(
         [&](const auto& done, const auto&) { transport_->connector_->resolve(endpoint, timeout_, done); },
@@ -191,7 +194,7 @@ void replica_transport::discovery_round::handle_locator(std::size_t number, sour
   const auto key = ask_replica(internal, way);
   update([&] {
     ledger_.handle_locator_answer(number, key);
-    report_rejections();  // the round may have met this replica before
+    report_rejections();  // that replica may have had a rejection earlier in this round
   });
 }
 
@@ -217,7 +220,8 @@ void replica_transport::discovery_round::connect(const pending_question& questio
   peer_request request{question.replica, timeout_};
   request.question = [this, question](const peer_contact& peer, const proxy_handler& done,
                                       const exception_handler& failed) {
-    // The replica may have gained an address since its endpoints were recorded. It is then asked under its new key.
+    // Also contact the replica at the endpoints that it reports now, because it may have gained an address since they
+    // were recorded.
     const auto on_answer = [this, question, done](const proxy& current) {
       if (current && question_.from.history.has_database()) {
         ask_replica(apply_tls_requirement(current, source::reported), {});
@@ -284,7 +288,8 @@ void replica_transport::discovery_round::handle_answer(const pending_question& a
     if (verdict == answer_verdict::stranger) ledger_.handle_stranger(asked.key, sender.history.database);
     if (verdict != answer_verdict::counts) return;
     has_found_master_ |= is_serving_master(sender);
-    transport_->service().handle_message(link.id(), answer);  // it must arrive before the round's end
+    // Deliver the answer inside `update`, so that the service gets it before the round completes.
+    transport_->service().handle_message(link.id(), answer);
   });
   if (verdict == answer_verdict::invited) link.send(invitation(question_, sender.name), replication::handshake_version);
 }

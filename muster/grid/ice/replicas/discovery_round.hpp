@@ -12,9 +12,9 @@
 
 namespace muster::ice {
 
-/// Carries out one call of `replica_transport::discover`. Each pending request holds a reference to the round. The
-/// round tells the service that it is complete when its `search_ledger` is settled, or else when it is destroyed. Any
-/// thread may call it, but not while it holds the transport's mutex.
+/// One search for other replicas, started by `replica_transport::discover`. Each pending request holds a reference to
+/// the round. The round reports its completion to the service once no pending answer could reveal another replica, or
+/// at the latest in its destructor. It is thread-safe, but callers must not hold the transport's mutex.
 class replica_transport::discovery_round : public std::enable_shared_from_this<discovery_round> {
  public:
   discovery_round(std::shared_ptr<replica_transport> transport, replication::describe question);
@@ -24,13 +24,13 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
 
   void start(const std::vector<replication::replica_info>& known_replicas);
 
-  /// Passes the answer on to the service, unless it comes from another grid that the operator has not pointed this
-  /// replica at. In that case, the addresses that led there are forgotten.
+  /// Passes a replica's answer to the service. If the answer comes from another grid, to which this replica's
+  /// configuration does not point, it is dropped and the addresses that led there are forgotten.
   void handle_answer(const pending_question& asked, replica_link& link, const replication::description& answer);
-  /// The peer refuses this replica's certificate, or this replica refuses the peer's.
+  /// Records that the peer rejects this replica's certificate, or that this replica rejects the peer's.
   void handle_rejection(const pending_question& asked, const std::string& reason);
-  /// The connection has ended before the answer came. It may have ended unnoticed while this process was suspended, so
-  /// the round asks once more.
+  /// Handles a connection that closed before the answer arrived. Retries once, because the connection may have closed
+  /// unnoticed while this process was suspended.
   void handle_closed(const pending_question& asked);
 
  private:
@@ -58,19 +58,20 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   void ask_locator(const proxy& locator, source origin, const trail& way);
   void ask_locator_at(const peer_address& address, const proxy& locator, source origin, const trail& way);
   void handle_locator(std::size_t number, source origin, const trail& way, const attempt_outcome& outcome);
-  /// Asks the replica at these endpoints to describe itself, at most once a round. Returns its key.
+  /// Asks the replica at these endpoints to describe itself, at most once a round. Returns the replica's key in
+  /// `ledger_`.
   std::string ask_replica(const proxy& internal, const trail& way);
   void connect(const pending_question& question);
   void send_question(pending_question question, const peer_contact& peer);
   void give_up(const std::string& key, const unreached_peer& peer);
 
-  /// Keeps the round open during a request that the ledger does not list. `send` gets the callbacks for its success and
-  /// its failure.
+  /// Sends a request that `ledger_` does not track, and keeps the round from completing until that request finishes.
+  /// `send` starts the request with the given callbacks for success and failure. `use` receives the answer.
   template <typename Answer, typename Send>
   void await(const Send& send, std::function<void(const Answer&)> use);
-  /// Runs `change` under the mutex, and then completes the round if the ledger is settled.
+  /// Runs `change` under the mutex, and then completes the round if no more answers are needed.
   void update(const std::function<void()>& change);
-  /// The caller of these two functions must hold `mutex_`.
+  /// The caller of `report_rejections` and `complete` must hold `mutex_`.
   void report_rejections() const;
   void complete();
 
@@ -82,7 +83,8 @@ class replica_transport::discovery_round : public std::enable_shared_from_this<d
   void forget_strangers();
   /// Logs failures that only an operator can fix, such as a refused certificate.
   void log_if_lasting(const failed_attempt& attempt);
-  /// Logs a failure unless this round or the previous one already had it. Rounds repeat until the search succeeds.
+  /// Logs a failure, unless it already occurred in this round or the previous one. Rounds repeat until the search
+  /// succeeds, so the same failure would otherwise fill the log.
   void log_once(event entry, const std::string& subject, const std::string& reason);
 
   const std::shared_ptr<replica_transport> transport_;

@@ -11,7 +11,8 @@
 namespace muster::ice {
 namespace {
 
-// If a message exceeded the slave's size limit, the slave would close its connection to the master.
+// The size limit of a request to a slave. A message above the slave's own limit would make the slave close its
+// connection to the master.
 constexpr std::size_t inspection_bytes_max = std::size_t{256} << 10U;
 // A replica answers calls to its facets and reads of its files quickly, so a short timeout is enough.
 constexpr int inspection_timeout_ms = 10'000;

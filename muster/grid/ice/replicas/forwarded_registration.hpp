@@ -17,8 +17,8 @@ namespace muster::ice {
 /// The outcome that the slave reports if the forwarded request fails with `exception`.
 [[nodiscard]] registry::registration_outcome to_outcome(const std::exception_ptr& exception);
 
-/// These convert a registration's caller to and from an Ice context, because the operations have no parameter for it.
-/// An older master ignores the context.
+/// These two functions convert a registration's caller to and from an Ice context, because the operations have no
+/// parameter for it. An older master ignores the context.
 [[nodiscard]] Ice::Context to_context(const std::optional<registry::registrant>& caller);
 [[nodiscard]] std::optional<registry::registrant> to_registrant(const Ice::Context& context);
 

@@ -12,7 +12,8 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t forwarded_answer_bytes_max = std::size_t{500} << 10U;
-/// The timeout of a read from a replica other than the master. There may be no session whose end would stop the wait.
+/// The timeout of a read from a replica other than the master. It is needed because there may be no replication session
+/// with that replica, whose failure would otherwise end the wait.
 constexpr int peer_read_timeout_ms = 3'000;
 /// The timeout of a promotion. A slave whose machine has just booted waits up to 35 s for the nodes.
 constexpr int peer_promotion_timeout_ms = 45'000;
@@ -75,7 +76,8 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
                                      std::function<void(int, const std::string&)> response,
                                      std::function<void(std::exception_ptr)>, const Ice::Current& current) {
   const api::responder done = [response = std::move(response), is_read = method == "GET"](api::response answer) {
-    // A larger reply could exceed the slave's Ice.MessageSizeMax, which would close the link.
+    // Replace an oversized answer with an error. It could exceed the slave's Ice.MessageSizeMax, and the slave would
+    // then close the connection.
     if (is_read && answer.body.size() > forwarded_answer_bytes_max) {
       answer =
           api::to_response({errc::limit_exceeded, "the answer is too large to pass through a slave; ask the master"});

@@ -102,7 +102,7 @@ bool replica_transport::is_open() const {
   return !is_closed_;
 }
 
-// --- The questions of a search ---
+// --- Discovery of other replicas ---
 
 void replica_transport::discover(replication::discover request) {
   decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
@@ -328,7 +328,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
   return false;
 }
 
-// The replication core ignores such a refusal, because it belongs to no session.
+// A refused `describe` is handled here, because it belongs to no session and so the replication core ignores it.
 void replica_transport::handle_refused_question(const replica_link& link, const replication::refused& refusal) {
   if (refusal.attempt != 0) return;  // this refusal answers an `open`, not a `describe`
   const auto asked = take_question(link.id());
@@ -366,8 +366,8 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
   }
   if (const auto* refusal = std::get_if<replication::refused>(&**message)) handle_refused_question(*link, *refusal);
   if (const auto* answer = std::get_if<replication::description>(&**message)) {
-    // A late answer to an earlier round must not consume the current round's question, or the peer would count as
-    // silent.
+    // Match the answer by its round. If a late answer to an earlier round removed the current round's pending request,
+    // the peer would seem not to have answered.
     const auto asked = take_question(link->id(), answer->round);
     if (asked.round) return asked.round->handle_answer(asked, *link, *answer);
   }

@@ -35,7 +35,8 @@ struct replica_transport_options {
   std::size_t in_flight_bytes_max{std::size_t{64} * 1024 * 1024};
   /// IceGrid.Registry.RequireReplicaCertCN: the CN of a peer's certificate must be the name that the peer claims.
   bool requires_certificate_name{false};
-  std::vector<std::string> master_names{"Master"};  ///< with that check: the replicas that may act as master
+  /// The replicas that may act as master, if `requires_certificate_name` is set.
+  std::vector<std::string> master_names{"Master"};
   bool keeps_role{false};  ///< see `replication::options`; assumed to be the same on all replicas
 };
 
@@ -49,7 +50,8 @@ class replica_transport final : public registry::transport, public std::enable_s
                                                                replica_transport_options options, event_log& log);
   ~replica_transport() override;
 
-  /// To be called before the first message can arrive. The service must outlive the communicator's adapters.
+  /// Sets the service that receives incoming messages. Call this before the first message can arrive. The service must
+  /// outlive the communicator's adapters.
   void attach(registry::service& service);
   /// Sets the handler for API requests that other replicas forward. Call it before the first message can arrive.
   void offer_routes(api::forwarder take) { routes_ = std::move(take); }
@@ -81,7 +83,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   // `replica_servant` calls the following functions.
   /// Returns the connection's link, and makes the link if there is none yet. Null after `close`.
   [[nodiscard]] std::shared_ptr<replica_link> link_of(const Ice::ConnectionPtr& connection);
-  /// Whether the peer has passed the handshake of a replica.
+  /// Whether the peer has identified itself as a replica in an accepted handshake.
   [[nodiscard]] bool is_replica(replication::peer_id peer) const;
   void handle_frame(const Ice::ConnectionPtr& connection, byte_view frame);
   [[nodiscard]] registry::service& service() const noexcept { return *service_; }
@@ -95,17 +97,19 @@ class replica_transport final : public registry::transport, public std::enable_s
   replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
   void make_bidirectional_adapter();
   [[nodiscard]] std::shared_ptr<replica_link> find(replication::peer_id peer) const;
-  /// The link on which the replica of this name has last described itself, unless it belongs to another grid than
-  /// `own`.
+  /// Returns the link of the latest handshake with the replica `name`, or null. Ignores replicas that have no database,
+  /// or a different database than the history `own`.
   [[nodiscard]] std::shared_ptr<replica_link> find(const std::string& name, const replication::history& own) const;
   void note_handshake(const replica_link& link, const replication::self_description& sender);
-  /// `send` starts the request. It gets the master's proxy and the callbacks for success and failure.
+  /// Forwards a registration to the master. `send` starts the request. It gets the master's proxy and the callbacks for
+  /// success and failure.
   template <typename Send>
   void forward(replication::peer_id master, registry::registration_done done, const Send& send);
   void handle_closed(const Ice::ConnectionPtr& connection);
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] bool is_current(std::uint64_t round) const;
-  /// Returns false if the link has closed, or a later round has begun.
+  /// Records `question` as pending on `link`. Returns false if the link has closed, or a later discovery round has
+  /// begun.
   [[nodiscard]] bool expect_answer(const replica_link& link, std::uint64_t round, pending_question question);
   /// Removes and returns the question that is pending on the peer's link. The result's `round` is null if there is
   /// none, or if the argument `round` is given and is not the current round.
@@ -114,7 +118,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
-  /// The peer has refused to answer this replica's `describe` message, if one is pending on `link`.
+  /// Handles a peer's refusal of this replica's `describe` message. Does nothing unless such a message is pending on
+  /// `link`.
   void handle_refused_question(const replica_link& link, const replication::refused& refusal);
 
   const Ice::CommunicatorPtr communicator_;
@@ -138,7 +143,7 @@ class replica_transport final : public registry::transport, public std::enable_s
     std::string name;
     uuid database;
   };
-  std::vector<handshake> handshakes_;  ///< the last one of each link; the latest comes first
+  std::vector<handshake> handshakes_;  ///< the most recent handshake of each link, newest first
   /// A `describe` message that waits for its answer.
   struct pending_question {
     std::shared_ptr<discovery_round> round{};
@@ -147,7 +152,7 @@ class replica_transport final : public registry::transport, public std::enable_s
     std::string address{};  ///< the address at which the replica was reached
     bool is_retry{false};
   };
-  std::uint64_t current_round_{0};  ///< the number of the last discovery round; earlier ones ask no replica any more
+  std::uint64_t current_round_{0};  ///< the number of the latest discovery round; earlier rounds stop sending requests
   std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
   std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures
   std::string logged_refusal_;  ///< the message of the refusal that was logged last, to avoid repeats

@@ -64,15 +64,17 @@ bool search_ledger::is_alias(const locator_entry& silent) const {
     if (!other.replica || other.address.port != address.port || other.address.host == address.host) return false;
     const auto found = replicas_.find(*other.replica);
     if (found == replicas_.end() || found->second.state != progress::answered) return false;
-    // Debian maps a machine's own name to 127.0.1.1, so that is an alias of this replica. The exception is a replica
-    // that has answered on loopback, because it may well have been meant to join others.
+    // Debian maps a machine's own name to 127.0.1.1, so treat that address as an alias of this replica. Do not if this
+    // replica has itself answered at a loopback address, because the name may then stand for other replicas that it
+    // should join.
     if (*other.replica == own_key && !address.name.empty() && address.host == "127.0.1.1") {
       return !other.address.host.starts_with("127.");
     }
-    // An operator who lists two endpoints means two replicas, even if they are on one machine.
+    // Two separately configured endpoints count as two replicas, even if they are on one machine.
     const bool has_same_name = other.address.listed == address.listed;
     if (found->second.client_hosts.contains(address.host)) return has_same_name || !silent.way.is_listed;
-    // A second replica may be about to answer at another address of that machine.
+    // A pending address of the same IP version is not an alias yet, because a second replica on that machine may still
+    // answer there.
     const bool may_answer = !silent.failed && address.is_ipv6() == other.address.is_ipv6();
     return has_same_name && !may_answer && found->second.machine_hosts.contains(address.host);
   });
@@ -95,7 +97,7 @@ std::vector<std::string> search_ledger::listed_addresses() const {
     is_awaited |= out.size() > 1 || locator.address.is_unresolved() || outcome_of(locator).outcome == reach::rejected;
   }
   if (!is_awaited) out.clear();
-  std::ranges::sort(out);  // DNS rotates its answers, and messages should not change with them
+  std::ranges::sort(out);  // keeps messages stable when DNS rotates the order of its answers
   return out;
 }
 

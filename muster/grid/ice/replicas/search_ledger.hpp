@@ -13,18 +13,18 @@
 
 namespace muster::ice {
 
-/// Records what one search for replicas has asked and heard, and merges addresses by the replica that has answered.
-/// It is a core without I/O.
+/// Records the requests and answers of one search for replicas, and recognises addresses that belong to the same
+/// replica. The class does no I/O itself.
 ///
 /// A search asks each address of a locator which replica runs there, and then asks that replica to describe itself. A
 /// replica's *key* is the text of its internal endpoints.
 class search_ledger {
  public:
   using trail = replication::trail;
-  /// The key of the replica that searches.
+  /// The key that stands for the local replica, which runs the search.
   static inline const std::string own_key{};
-  /// The most addresses, and the most replicas, in one search. It is far more than a grid has, and limits the work that
-  /// a malicious answer can cause.
+  /// The maximum number of addresses, and of replicas, in one search. It is far more than a grid has, and limits the
+  /// work that a malicious answer can cause.
   static constexpr std::size_t entries_max = 1024;
 
   struct failure {
@@ -40,24 +40,26 @@ class search_ledger {
   void handle_locator_answer(std::size_t locator, const std::string& key) { locators_.at(locator).replica = key; }
   void handle_locator_failure(std::size_t locator, failure cause) { locators_.at(locator).failed = std::move(cause); }
 
-  /// Returns whether the replica should be asked. A *stranger*, a replica of another grid, is asked again once a
-  /// configured locator has named it.
+  /// Records a replica, and returns whether it should be asked to describe itself. Each replica is asked once, but a
+  /// replica of another grid (a *stranger*) is asked again when a configured locator first names it.
   [[nodiscard]] bool add_replica(const std::string& key, const trail& way);
   [[nodiscard]] const trail& trail_of(const std::string& key) const { return replicas_.at(key).way; }
   /// Records that the replica has answered. `client_hosts` are the hosts of its published client endpoints.
   void handle_description(const std::string& key, std::set<std::string> client_hosts);
-  /// The addresses of all interfaces of the replica's machine.
+  /// Records the addresses of all interfaces of the replica's machine.
   void handle_machine(const std::string& key, const std::vector<std::string>& addresses);
   void handle_stranger(const std::string& key, const uuid& database) { strangers_[key] = database; }
-  /// One address has failed. The replica may still answer at another.
+  /// Records that one address of the replica has failed. The replica may still answer at another address.
   void handle_replica_failure(const std::string& key, failure cause);
-  /// The replica will not answer. If it is known to be down, the search does not wait for its `dead_hosts` either.
+  /// Stops waiting for the replica. If the replica is known to be down, pass its unresponsive hosts as `dead_hosts`, so
+  /// that the search stops waiting for locators there too.
   void give_up(const std::string& key, const std::set<std::string>& dead_hosts = {});
 
   /// Whether the search is complete: no pending answer could reveal another replica.
   [[nodiscard]] bool is_settled() const;
-  /// The addresses of the default locator. If there is only one, it may be a load balancer in front of any number of
-  /// replicas. The result is then empty, unless that address has rejected the search or is an unresolved name.
+  /// Returns the addresses of the default locator. A single address is normally omitted, because it may be a load
+  /// balancer in front of any number of replicas. It is still returned if it has rejected the search or is an
+  /// unresolved name.
   [[nodiscard]] std::vector<std::string> listed_addresses() const;
   /// The outcome so far for each address of the default locator, and for each known replica.
   [[nodiscard]] std::vector<replication::contact> contacts() const;
@@ -83,9 +85,10 @@ class search_ledger {
     std::set<std::string> machine_hosts;
   };
 
-  /// Whether the address belongs to a replica that has answered at another one.
+  /// Whether the unanswered address `silent` belongs to a replica that has answered at a different address.
   [[nodiscard]] bool is_alias(const locator_entry& silent) const;
-  /// These leave the peer's name empty.
+  /// The outcome so far for a locator's address or for a replica. Both overloads leave the peer's name in the result
+  /// empty.
   [[nodiscard]] replication::contact outcome_of(const locator_entry& locator) const;
   [[nodiscard]] replication::contact outcome_of(const std::string& key) const;
 

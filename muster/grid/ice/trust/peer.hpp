@@ -13,7 +13,8 @@ namespace muster::ice {
 /// may be null or closed.
 [[nodiscard]] trust::peer peer_of(const Ice::ConnectionPtr& connection);
 
-/// Call it before the communicator has a connection. `log` must outlive the communicator.
+/// Installs the check for revoked certificates in the communicator's TLS context. Call this before the communicator has
+/// a connection. `log` must outlive the communicator.
 [[nodiscard]] os::revocation_gate install_revocation_gate(const Ice::CommunicatorPtr& communicator, event_log& log);
 
 }  // namespace muster::ice

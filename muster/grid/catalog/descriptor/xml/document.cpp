@@ -15,7 +15,8 @@
 namespace muster::descriptor::xml {
 namespace {
 
-// Expat 2.9 deprecates these functions, because their results have only 32 bits on some platforms.
+// Use the 64-bit functions with Expat 2.9 or later. It deprecates the older ones, whose results have only 32 bits on
+// some platforms.
 #if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209
 constexpr auto current_line_of = XML_GetCurrentLineNumber64;
 constexpr auto current_column_of = XML_GetCurrentColumnNumber64;
@@ -81,7 +82,8 @@ class tree_builder {
  private:
   static tree_builder& builder_of(void* self) { return *static_cast<tree_builder*>(self); }
 
-  /// Expat counts `standalone_declaration` as a line, and counts columns from 0.
+  /// The parser's position in the original file. It corrects for Expat counting `standalone_declaration` as a line, and
+  /// counting columns from 0.
   [[nodiscard]] position current_position() const {
     return {current_line_of(parser_.get()) - 1, current_column_of(parser_.get()) + 1};
   }
@@ -92,7 +94,8 @@ class tree_builder {
     XML_StopParser(parser_.get(), XML_FALSE);
   }
 
-  /// Returns false if the file is refused, by this call or by an earlier one.
+  /// Counts `size` bytes against the memory limit. Returns false if the limit is exceeded, or parsing has already
+  /// failed.
   bool add_tree_bytes(std::size_t size) {
     tree_bytes_ += size;
     if (tree_bytes_ > tree_bytes_max) {

@@ -17,7 +17,7 @@ struct element {
   std::string name{};
   std::vector<std::pair<std::string, std::string>> attributes{};
   std::vector<element> children{};
-  std::string text{};  ///< only in a child without a name
+  std::string text{};  ///< set only in a text node, which has an empty `name`
 };
 
 struct document {

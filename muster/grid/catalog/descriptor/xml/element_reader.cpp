@@ -7,7 +7,7 @@
 namespace muster::descriptor::xml {
 namespace {
 
-/// Editors add these attributes to find a schema.
+/// Whether this is a namespace or schema attribute. XML editors add such attributes, so they are accepted and ignored.
 bool is_schema_attribute(std::string_view attribute) {
   return attribute == "xmlns" || attribute.starts_with("xmlns:") || attribute.starts_with("xsi:");
 }

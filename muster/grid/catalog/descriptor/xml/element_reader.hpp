@@ -23,13 +23,15 @@ class element_reader {
   [[nodiscard]] traversal& current_traversal() const { return traversal_; }
 
   [[nodiscard]] bool has(const char* attribute) { return find(attribute) != nullptr; }
-  /// The attribute must be present and not empty.
+  /// Returns the attribute's value, and reports an error if it is missing or empty.
   [[nodiscard]] std::string required(const char* attribute);
   [[nodiscard]] std::string optional(const char* attribute, std::string_view fallback = {});
   [[nodiscard]] bool boolean(const char* attribute, bool fallback);
-  /// Returns all attributes that were not asked for so far. After this call, `check_attributes` refuses none.
+  /// Returns all attributes that the caller has not read so far. After this call, `check_attributes` accepts any
+  /// attribute.
   [[nodiscard]] std::map<std::string, std::string> other_attributes();
-  /// Refuses attributes that were not asked for. `read_children` and `read_text` call this function.
+  /// Reports an error for an unknown attribute: one that the caller has not read. `read_children` and `read_text` call
+  /// this function.
   void check_attributes();
 
   /// Runs the rule of each child element. `context` points to the descriptors that the children fill.

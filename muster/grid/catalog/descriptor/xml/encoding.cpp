@@ -66,7 +66,7 @@ result<std::string> convert(std::string_view file, std::string_view content, con
   }
   const std::unique_ptr<void, int (*)(iconv_t)> converter{handle, iconv_close};
   std::string text;
-  char* input = const_cast<char*>(content.data());  // iconv only reads it
+  char* input = const_cast<char*>(content.data());  // the cast is safe, because iconv only reads the input
   std::size_t input_left = content.size();
   while (input_left != 0) {
     std::array<char, 16384> buffer{};

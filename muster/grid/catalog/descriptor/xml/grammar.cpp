@@ -11,7 +11,7 @@ namespace {
 
 /// Where an element is allowed.
 struct allowed_place {
-  std::string_view parents;  ///< only for error messages
+  std::string_view parents;  ///< the allowed parent elements, as text for error messages
   bool (*allows)(const scope&);
 };
 
@@ -28,7 +28,7 @@ bool takes_service(const scope& context) {
   return (context.icebox || context.service_template) && !context.service && !context.service_instance;
 }
 
-/// A plain server is not an IceBox.
+/// Whether the scope is inside a `<service>`, or inside a server that is not an IceBox.
 bool in_service_or_plain_server(const scope& context) { return context.service || (context.server && !context.icebox); }
 
 constexpr allowed_place in_application{"<application>", is_at_application_level};

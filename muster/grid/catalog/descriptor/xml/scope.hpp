@@ -17,14 +17,14 @@ struct scope {
   IceGrid::ReplicaGroupDescriptor* replica_group{};
   IceGrid::TemplateDescriptor* server_template{};
   IceGrid::TemplateDescriptor* service_template{};
-  std::set<std::string>* parameter_names{};  ///< to find duplicates in a template quickly
+  std::set<std::string>* parameter_names{};  ///< the template's parameters so far, to detect duplicates
   IceGrid::NodeDescriptor* node{};
   IceGrid::ServerInstanceDescriptor* server_instance{};
   IceGrid::ServiceInstanceDescriptor* service_instance{};
   IceGrid::ServerDescriptor* server{};
   IceGrid::IceBoxDescriptor* icebox{};  ///< the server, if it is an IceBox
   IceGrid::ServiceDescriptor* service{};
-  IceGrid::CommunicatorDescriptor* communicator{};  ///< the service, or else the server
+  IceGrid::CommunicatorDescriptor* communicator{};  ///< the enclosing service, or else the enclosing server
   /// The communicator's properties that come from attributes, such as the `endpoints` of an `<adapter>`.
   IceGrid::PropertyDescriptorSeq* implied_properties{};
   IceGrid::AdapterDescriptor* adapter{};

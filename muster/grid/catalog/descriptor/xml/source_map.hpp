@@ -14,7 +14,7 @@ namespace muster::descriptor::xml {
 /// variables can name a position.
 class source_map {
  public:
-  /// If a part is added twice, its first position is kept.
+  /// Records where a part is defined. If a part is added twice, its first position is kept.
   void add(const application_part& part, const std::string& file, position location) {
     if (files_.empty() || files_.back() != file) files_.push_back(file);
     places_.emplace(part, place{files_.size() - 1, location});

@@ -24,11 +24,11 @@ class traversal {
   traversal(const file_source& read_file, const options& read_options)
       : read_file_{read_file}, read_options_{read_options} {}
 
-  /// Call this function only once per object.
+  /// Reads the application from the file `path`. Call this function only once per object.
   [[nodiscard]] result<loaded_application> read(const std::string& path);
 
   void visit_children(const element& parent, const scope& context);
-  /// `location` is a position in the file that is being visited.
+  /// Reports an error at `location` in the file that is being visited.
   void refuse(position location, std::string_view message);
   void warn(position location, std::string_view message);
   void record_position(position location, const application_part& part) {
@@ -58,11 +58,11 @@ class traversal {
 
   const file_source& read_file_;
   const options& read_options_;
-  std::vector<open_file> open_files_;          ///< each file includes the next
+  std::vector<open_file> open_files_;          ///< the stack of open files; each one includes the next
   std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
   std::set<std::string> matched_targets_;
   std::size_t file_bytes_{};  ///< total size of the files; a file included twice counts twice
-  std::size_t tree_bytes_{};  ///< approximate memory of their parsed elements, counted the same way
+  std::size_t tree_bytes_{};  ///< approximate memory of the parsed elements, counted for each inclusion
   std::size_t include_count_{};
   std::size_t depth_{};
   std::optional<IceGrid::ApplicationDescriptor> application_;
