@@ -97,7 +97,7 @@ int event_loop::wait_ms() const {
 
 void event_loop::advance(curl_socket_t socket) {
   int count = 0;
-  // Without a mask of events, libcurl tests the socket itself. So an event of a socket that was closed does no harm.
+  // Pass no event mask, so that libcurl tests the socket itself. A stale event for a closed socket is then harmless.
   curl_multi_socket_action(multi(), socket, 0, &count);
   while (const auto* message = curl_multi_info_read(multi(), &count)) {
     void* handler = nullptr;

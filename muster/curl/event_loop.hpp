@@ -28,7 +28,8 @@ class event_loop {
   event_loop& operator=(const event_loop&) = delete;
   ~event_loop();
 
-  /// Returns a function that queues a job. It may outlive the loop; its jobs never run then.
+  /// Returns a function that queues a job. The function may outlive the loop, but jobs that it queues afterwards never
+  /// run.
   [[nodiscard]] std::function<void(job)> poster() const;
 
   void run();

@@ -23,7 +23,7 @@ namespace muster::curl {
 namespace {
 
 result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::string_view owner) {
-  // Otherwise OpenSSL would ask at the terminal for the password of an encrypted key.
+  // Supply an empty password, so that OpenSSL does not prompt at the terminal if the key is encrypted.
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
   const auto unusable = [&](const std::string& file, std::string_view content) {
     ERR_clear_error();
@@ -141,7 +141,7 @@ class curl_client final : public http_client {
   }
 
   void connect_callbacks(curl::transfer& transfer, http_attempt& attempt) const {
-    // Only the CAs that `prepare_tls` loads are trusted.
+    // Disable libcurl's default CAs, so that only those that `prepare_tls` loads are trusted.
     transfer.set(CURLOPT_CAINFO, nullptr);
     transfer.set(CURLOPT_CAPATH, nullptr);
     transfer.set(CURLOPT_SSL_CTX_FUNCTION, &http_attempt::prepare_tls);
@@ -211,7 +211,8 @@ class curl_client final : public http_client {
   const client_settings settings_;
   const std::shared_ptr<shared_state> shared_{std::make_shared<shared_state>()};
   std::optional<os::name_resolver> resolver_;  ///< exists during a lookup
-  std::ptrdiff_t lookup_count_{0};  ///< rotates the host's addresses, so that a silent one does not hide the others
+  /// Rotates the order of the host's addresses, so that an unresponsive address is not always tried first.
+  std::ptrdiff_t lookup_count_{0};
   std::atomic<bool> is_interrupted_{false};
 };
 
@@ -229,7 +230,8 @@ std::optional<endpoint> endpoint_of(std::string_view url) {
 }
 
 result<std::unique_ptr<http_client>> make_http_client(client_settings settings) {
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // a client in a static object outlives `exit`'s handlers
+  // Disable OpenSSL's cleanup at exit, because a client in a static object may still use OpenSSL then.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (settings.server.has_tls) {
     const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()), &SSL_CTX_free};
     if (!context) return fail(errc::unavailable, "OpenSSL cannot be initialized");

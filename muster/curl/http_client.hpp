@@ -60,12 +60,15 @@ struct http_tls_files {
 struct client_settings {
   endpoint server;
   http_tls_files tls;
-  std::string_view owner;  ///< a literal that begins the message about an unusable file, as in "the arbiter's"
+  /// A string literal that says whose TLS files these are, such as "the arbiter's". Error messages about the files
+  /// begin with it.
+  std::string_view owner;
   std::size_t response_bytes_max;
   errc untrusted_code{errc::unavailable};  ///< how `send` fails if the server's certificate is not trusted
 };
 
-/// Fails with `invalid_argument` if it cannot use a TLS file. Each new connection reads the files again.
+/// Creates a client. Fails with `invalid_argument` if a TLS file is unusable. The client rereads the files for each new
+/// connection.
 [[nodiscard]] result<std::unique_ptr<http_client>> make_http_client(client_settings settings);
 
 struct http_call {

@@ -62,7 +62,7 @@ transfer::transfer(CURLM* multi, const std::string& url, std::string_view host, 
   set(CURLOPT_OPENSOCKETFUNCTION, &open_any_socket);
   if (has_name_) set(CURLOPT_RESOLVER_START_FUNCTION, &refuse_lookup);
   set_addresses({});
-  append(headers_, "Expect:");  // otherwise libcurl would wait for the server's consent to a large body
+  append(headers_, "Expect:");  // otherwise libcurl waits for "100 Continue" before sending a large body
 }
 
 transfer::~transfer() {
@@ -95,11 +95,11 @@ void transfer::set_addresses(const std::vector<std::string>& addresses) {
   if (!has_name_) return;
   std::string list;
   for (const auto& address : addresses) {
-    if (address.find('%') != std::string::npos) continue;  // the option has no syntax for a zone
+    if (address.find('%') != std::string::npos) continue;  // CURLOPT_RESOLVE cannot express an IPv6 zone
     if (!list.empty()) list += ',';
     list += address.find(':') == std::string::npos ? address : '[' + address + ']';
   }
-  // The requests of a multi handle share a cache. "-" removes an entry, and "+" adds one that expires.
+  // The requests of a multi handle share a DNS cache. "-" removes an entry, and "+" adds one that expires.
   curl_slist_free_all(std::exchange(addresses_, nullptr));
   append(addresses_, list.empty() ? '-' + authority_ : fmt::format("+{}:{}", authority_, list));
   set(CURLOPT_RESOLVE, addresses_);
@@ -108,7 +108,7 @@ void transfer::set_addresses(const std::vector<std::string>& addresses) {
 void transfer::start(duration timeout) {
   if (!has_content_type_) append(headers_, "Content-Type:");  // otherwise libcurl would label a body as form data
   set(CURLOPT_HTTPHEADER, headers_);
-  // Zero would mean no timeout.
+  // Use at least 1 ms, because libcurl treats zero as no timeout.
   const long timeout_ms = std::max<long>(1, std::chrono::ceil<std::chrono::milliseconds>(timeout).count());
   set(CURLOPT_TIMEOUT_MS, timeout_ms);
   set(CURLOPT_CONNECTTIMEOUT_MS, timeout_ms);
@@ -127,10 +127,11 @@ std::string transfer::describe(CURLcode failure) const {
     case CURLE_PARTIAL_FILE:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR: return "the server has closed the connection";
-    case CURLE_UNSUPPORTED_PROTOCOL:  // libcurl takes an answer without a status line for HTTP/0.9
+    case CURLE_UNSUPPORTED_PROTOCOL:  // libcurl treats a response without a status line as HTTP/0.9
     case CURLE_WEIRD_SERVER_REPLY: return "the answer is not HTTP";
     case CURLE_PEER_FAILED_VERIFICATION: {
-      // libcurl compares the host itself, after OpenSSL has accepted the chain.
+      // If OpenSSL reports no specific error, the host name did not match: libcurl checks it after OpenSSL has accepted
+      // the chain.
       const auto verdict = get<long>(CURLINFO_SSL_VERIFYRESULT);
       const long reason = verdict > X509_V_ERR_UNSPECIFIED ? verdict : X509_V_ERR_HOSTNAME_MISMATCH;
       return fmt::format("its certificate is refused: {}", X509_verify_cert_error_string(reason));

@@ -14,17 +14,17 @@ namespace muster::curl {
 
 using multi_handle = std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)>;
 
-/// Initializes libcurl if this is its first use.
+/// Creates a multi handle. The first call also initializes libcurl.
 [[nodiscard]] multi_handle make_multi_handle();
 
-/// Opens a socket that started programs do not inherit, for `CURLOPT_OPENSOCKETFUNCTION`.
+/// Opens a close-on-exec socket, for `CURLOPT_OPENSOCKETFUNCTION`.
 [[nodiscard]] curl_socket_t open_socket(const curl_sockaddr& address);
 
 /// One request: an easy handle, and the lists that it refers to. It speaks only HTTP and HTTPS, takes no proxy from the
 /// environment, uses no signals, resumes no TLS session and follows no redirect.
 ///
-/// It looks up no names, because libcurl would wait for a slow name server even after the timeout. If it needs a
-/// connection to a name and has no addresses for it, it ends with `CURLE_COULDNT_RESOLVE_HOST`.
+/// It does no DNS lookups, because libcurl would wait for a slow name server even after the timeout. If it must connect
+/// to a host name for which `set_addresses` gave no addresses, it fails with `CURLE_COULDNT_RESOLVE_HOST`.
 class transfer {
  public:
   /// `multi` must outlive this object. `host` and `port` are those of `url`, without the brackets of an IPv6 address.
@@ -48,14 +48,16 @@ class transfer {
 
   /// An empty method means GET. The body is copied.
   void set_request(const std::string& method, std::string_view body);
-  /// Replaces libcurl's own header of that name. Neither part may contain a line break.
+  /// Adds a request header, which replaces any default header of libcurl with that name. Neither the name nor the value
+  /// may contain a line break.
   void add_header(std::string_view name, std::string_view value);
   /// Sets the host's numeric addresses, in the order in which to try them.
   void set_addresses(const std::vector<std::string>& addresses);
   /// Adds the request to the multi handle, which then runs it.
   void start(duration timeout);
 
-  /// Says why the request has failed. The text contains nothing of the request, and is the same for the same fault.
+  /// Returns the error message for a failed request. The message contains no data from the request, and the same fault
+  /// always gives the same text.
   [[nodiscard]] std::string describe(CURLcode failure) const;
 
  private:

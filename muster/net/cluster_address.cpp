@@ -42,7 +42,7 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
     }
     std::string host = *endpoint.host;
     std::ranges::transform(host, host.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    // The canonical form must parse again.
+    // Reject hosts that would make the canonical form impossible to parse.
     if (host.find_first_of("\"'\\ \t\r\n") != std::string::npos || host.starts_with('-')) {
       return fail(errc::invalid_argument, "'{}' has a host with a quote, a backslash, a blank or a leading '-'",
                   endpoints);

@@ -12,12 +12,12 @@
 
 namespace muster::net {
 
-/// Owns a socket, with or without TLS. No call blocks. One thread at a time may use it. Internal to this folder.
+/// Owns a socket, with or without TLS. No call blocks. One thread at a time may use it. Internal to this directory.
 class connection {
  public:
   using opened_callback = std::function<void(result<std::unique_ptr<connection>>)>;
-  /// Does the handshakes of TLS and of the framing within `connect_timeout`, then calls `on_done`. Call it on the
-  /// loop's thread. The error is `unavailable` only if the peer's host has refused the connection.
+  /// Performs the TLS and protocol handshakes within `connect_timeout`, then calls `on_done`. Call it on the loop's
+  /// thread. The error is `unavailable` only if the peer's host has refused the connection.
   static void open(const std::shared_ptr<socket_context>& context, os::file_descriptor socket, connection_side side,
                    opened_callback on_done);
 
@@ -25,10 +25,11 @@ class connection {
   connection& operator=(const connection&) = delete;
   ~connection();
 
-  /// Reads a bounded amount, and adds the complete messages to `out`, even if it then fails. The end of the input is a
-  /// failure.
+  /// Reads a bounded amount of input, and appends the complete messages to `out`. Fails if the peer has closed the
+  /// connection. Messages that were decoded before a failure are still added.
   [[nodiscard]] result<void> receive(decoded_messages& out);
-  /// Returns how much was written. After 0, the next call must pass the same bytes.
+  /// Writes without blocking, and returns the number of bytes written. If that is 0, the next call must pass the same
+  /// bytes.
   [[nodiscard]] result<std::size_t> write(byte_view content);
 
   [[nodiscard]] int socket() const noexcept { return socket_.get(); }

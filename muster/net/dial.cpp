@@ -104,8 +104,8 @@ class dialer : public std::enable_shared_from_this<dialer> {
   void handle_failure(failure kind, const std::string& reason) {
     // An endpoint counts as refused only if none of its IP addresses has failed with `no_answer`.
     if (kind != failure::somebody_else && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
-    if (reason_.empty() || (kind == failure::no_answer && !has_met_silence_)) reason_ = reason;
-    has_met_silence_ = has_met_silence_ || kind == failure::no_answer;
+    if (reason_.empty() || (kind == failure::no_answer && !has_unanswered_attempt_)) reason_ = reason;
+    has_unanswered_attempt_ = has_unanswered_attempt_ || kind == failure::no_answer;
     try_next_candidate();
   }
 
@@ -115,10 +115,10 @@ class dialer : public std::enable_shared_from_this<dialer> {
   const dial_callback on_done_;
   cluster::dial_plan plan_;
   std::size_t endpoint_{0};                // the index of the current endpoint
-  std::deque<socket_address> candidates_;  // its untried addresses
-  failure endpoint_failure_{};             // the combined result of its addresses tried so far
+  std::deque<socket_address> candidates_;  // the current endpoint's untried addresses
+  failure endpoint_failure_{};             // the combined result of the current endpoint's addresses so far
   std::string reason_;                     // for the log: the first `no_answer`, or else the first failure
-  bool has_met_silence_{false};
+  bool has_unanswered_attempt_{false};
   std::optional<error> rejection_;  // set if either side has rejected the other's certificate
   handshake handshake_;
 };

@@ -17,11 +17,12 @@ struct dialed_connection {
 };
 using dial_callback = std::function<void(result<dialed_connection>)>;
 
-/// Tries the endpoints of `address` as `cluster::dial_plan` says, and each IP address of their hosts, until a process
-/// answers that may be the expected node. `on_done` runs later, on the loop's thread. Internal to this folder.
+/// Connects to the node at `address`. Tries its endpoints in the order of `cluster::dial_plan`, and every IP address of
+/// each, until a process answers that may be the expected node. `on_done` runs later, on the loop's thread. Internal to
+/// this directory.
 ///
-/// The error is `unavailable` only if the plan finds a refusal, which a node may take as proof that the process is
-/// gone. It is `permission_denied` if either side has rejected the other's certificate.
+/// The error is `unavailable` only if `dial_plan` concludes that the connection was refused, which a node may take as
+/// proof that the process is gone. It is `permission_denied` if either side has rejected the other's certificate.
 void dial(const std::shared_ptr<socket_context>& context, std::string address, const cluster_address& parsed,
           dial_callback on_done);
 

@@ -26,7 +26,7 @@ struct event_loop::parts {
   asio::io_context context{/*concurrency_hint=*/1};
   asio::executor_work_guard<executor> keep_running{context.get_executor()};
   timer first_user{context};                    // makes Asio open its files now, while `start` can report a failure
-  std::unordered_map<int, descriptor> sockets;  // borrowed: each is released, not closed
+  std::unordered_map<int, descriptor> sockets;  // not owned, so they are released instead of closed
   std::optional<os::name_resolver> resolver;
   std::thread thread;
 };

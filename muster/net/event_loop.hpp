@@ -16,7 +16,7 @@ enum class readiness : std::uint8_t { readable, writable };
 
 /// A Boost.Asio event loop with its own thread, for the transport or a `page_server`. Each callback runs on that
 /// thread, at most once, and never inside the call that registers it. Callbacks are dropped while the loop is not
-/// running. Thread-safe. Internal to this folder.
+/// running. Thread-safe. Internal to this directory.
 class event_loop {
  public:
   event_loop();
@@ -31,9 +31,9 @@ class event_loop {
 
   void post(task callback);
   void after(duration delay, task callback);
-  /// The callback may find that the socket is not ready after all.
+  /// Runs `callback` once the socket is readable or writable. Spurious wake-ups are possible.
   void when_ready(int socket, readiness wanted, task callback);
-  /// Call this before closing the socket. A callback that is already queued still runs.
+  /// Stops watching the socket. Call this before closing the socket. A callback that is already queued still runs.
   void forget(int socket);
   /// Finds a host's numeric addresses. Host names are resolved on another thread, which starts at the first lookup. So
   /// `callback` must keep this object alive.
@@ -42,7 +42,7 @@ class event_loop {
  private:
   struct parts;
 
-  std::mutex mutex_;  // no callback runs or is destroyed under it
+  std::mutex mutex_;  // never held while a callback runs or is destroyed
   std::unique_ptr<parts> parts_;
 };
 

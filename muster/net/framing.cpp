@@ -25,13 +25,14 @@ constexpr std::array<std::uint8_t, header_bytes> validate_header{'I', 'c', 'e', 
 constexpr std::array<std::uint8_t, header_bytes> close_header{'I', 'c', 'e', 'P', 1, 0, 1, 0, 4, 1, 14, 0, 0, 0};
 constexpr byte_view magic_and_versions{validate_header.data(), type_offset};
 
-/// Request id 0 (oneway), the object "node" without category and facet, the operation, mode 0, and no context.
+/// The fixed part of each `deliver` request: request id 0 (oneway), the object "node" without category and facet, the
+/// operation, mode 0, and no context.
 constexpr std::string_view request_target = "\0\0\0\0\4node\0\0\7deliver\0\0"sv;
-/// A header, request id 1, the object "node", the operation, and empty parameters.
+/// The complete `visit` request: a header, request id 1, the object "node", the operation, and empty parameters.
 constexpr std::string_view visit_request = "IceP\1\0\1\0\0\0\47\0\0\0\1\0\0\0\4node\0\0\5visit\0\0\6\0\0\0\1\1"sv;
 static_assert(visit_request.size() == static_cast<std::size_t>(visit_request[size_offset]));
 constexpr std::size_t parameters_offset = header_bytes + request_target.size();
-/// The parameters begin with their own size and their encoding, 1.1.
+/// Where the frame's size is stored. It follows the parameters' own size (4 bytes) and encoding version (2 bytes).
 constexpr std::size_t frame_size_offset = parameters_offset + 4 + 2;
 /// Ice encodes a size below 255 as one byte, and any other size as the byte 255 followed by four bytes.
 constexpr std::uint8_t long_size = 255;
@@ -56,7 +57,8 @@ std::array<std::uint8_t, frame_offset(long_size)> request_head(std::size_t frame
   return head;
 }
 
-/// Takes the frame out of a request as `append_request` writes it. Returns false for any other request.
+/// The fast path: extracts the frame from a request that has exactly the layout that `append_request` writes. Returns
+/// false for any other request.
 bool decode_plain_frame(byte_view message, decoded_messages& out) {
   if (message.size() <= frame_size_offset) return false;
   const std::size_t offset = frame_offset(message[frame_size_offset]);

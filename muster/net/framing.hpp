@@ -6,11 +6,11 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// The messages on a connection to a node (docs/internals/protocols/cluster.md). The source is the page
-/// "Protocol Messages" of Ice's manual, and the bytes of release 0.1.0 in tests/golden/framing-1.hex.
+/// The messages on a connection to a node (docs/internals/protocols/cluster.md). The format follows the page "Protocol
+/// Messages" of Ice's manual, and the bytes of release 0.1.0 in tests/golden/framing-1.hex.
 namespace muster::net {
 
-/// The listening side sends this first, and then as its heartbeat.
+/// Ice's "validate connection" message. The listening side sends it first, and later as its heartbeat.
 [[nodiscard]] byte_view validate_message() noexcept;
 /// Asks the other side to close the connection.
 [[nodiscard]] byte_view close_message() noexcept;
@@ -33,7 +33,8 @@ struct decoded_messages {
   friend bool operator==(const decoded_messages&, const decoded_messages&) = default;
 };
 
-/// Splits a connection's input into messages. It keeps only bytes that have arrived, whatever size a header claims.
+/// Splits a connection's input into messages. It allocates memory only for bytes that have arrived, not for the size
+/// that a header claims.
 class message_decoder {
  public:
   explicit message_decoder(std::size_t frame_bytes_max) noexcept : message_bytes_max_{request_bytes(frame_bytes_max)} {}

@@ -13,15 +13,15 @@ constexpr std::chrono::milliseconds reading_pause{1};
 
 }  // namespace
 
-// If the peer's certificate has no name, the loop reads the connection instead of the pool. Frames from such a peer
-// cause a warning, and a turn of the pool may outlive the log.
+// If the peer's certificate has no name, read the connection on the event loop instead of the actor pool. Frames from
+// such a peer are logged as a warning, and a pool thread may still be running after the log is destroyed.
 incoming_link::incoming_link(std::shared_ptr<socket_context> context, std::unique_ptr<connection> open)
     : context_{std::move(context)},
       peer_name_{open->peer_name()},
       is_unnamed_{context_->is_secure && peer_name_.empty()},
       connection_{std::move(open)},
       is_read_by_pool_{context_->poller && !is_unnamed_} {
-  context_->loop.forget(connection_->socket());  // or each frame would wake the loop too
+  context_->loop.forget(connection_->socket());  // otherwise each frame would also wake the event loop
   context_->add_connection();
 }
 

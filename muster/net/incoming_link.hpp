@@ -9,21 +9,22 @@
 
 namespace muster::net {
 
-/// A connection that a peer has opened. A thread of the actor pool reads it and passes the frames to the receiver.
-/// The link waits for more input only afterwards, so the frames stay in order.
+/// A connection that a peer has opened. A thread of the actor pool reads it and passes the frames to the receiver. The
+/// link waits for more input only afterwards, so the frames stay in order.
 ///
-/// The peer may also be an Ice client that probes the node. While its replies do not fit into the socket, the link
-/// reads nothing, so it holds at most the replies to one read. Thread-safe. Internal to this folder.
+/// The peer may also be an Ice client that probes the node. If the socket is too full for the replies to such a client,
+/// the link stops reading, which bounds the buffered replies. Thread-safe. Internal to this directory.
 class incoming_link : public std::enable_shared_from_this<incoming_link> {
  public:
   incoming_link(std::shared_ptr<socket_context> context, std::unique_ptr<connection> open);
 
   /// Call it once, to begin reading.
   void await_input();
-  /// Also drops the connection if the peer reads nothing, or has stalled within a message.
+  /// Sends a heartbeat. Drops the connection if the peer has stopped reading, or has stalled in the middle of a
+  /// message.
   void send_heartbeat();
-  /// Sends the close message. The loop's thread then waits for the peer to close, because the pool may end first.
-  /// A peer that has not taken its replies is dropped at once.
+  /// Sends the close message. The event loop, not the actor pool, then waits for the peer to close, because the pool
+  /// may stop first. If replies are still unsent, drops the connection at once instead.
   void close();
 
  private:
@@ -41,7 +42,7 @@ class incoming_link : public std::enable_shared_from_this<incoming_link> {
   const bool is_unnamed_;
 
   std::mutex mutex_;                        // never held while calling the receiver
-  std::unique_ptr<connection> connection_;  // null once it has ended
+  std::unique_ptr<connection> connection_;  // null once the connection is closed
   instant last_progress_{};                 // when a part of a message was last read, or a part of `replies_` written
   bytes replies_;  // empty once all is written; TLS requires that a retried write has the same bytes
   std::size_t replies_written_bytes_{0};

@@ -40,7 +40,7 @@ void line::handle_dialed(std::unique_ptr<connection> dialed) {
   peer_name_ = dialed->peer_name();
   if (context_->is_secure && peer_name_.empty()) return fail("its certificate has no name");
   if (dialed->write(visit_message()) != visit_message().size()) return fail({});
-  context_->loop.forget(dialed->socket());  // or each frame would wake the loop too
+  context_->loop.forget(dialed->socket());  // otherwise each frame would also wake the event loop
   {
     const std::lock_guard lock{mutex_};
     if (is_closed_ || context_->is_stopped) return;

@@ -13,7 +13,7 @@ namespace muster::net {
 
 /// Either end of the connection between a guest and a member. Unlike a connection between members, it carries frames in
 /// both directions. It needs no heartbeats, because the guest sends pings. It does not reconnect. Thread-safe. Internal
-/// to this folder.
+/// to this directory.
 class line : public std::enable_shared_from_this<line> {
  public:
   /// Whether frames to this address use a `line` rather than an `outgoing_link`.
@@ -41,7 +41,7 @@ class line : public std::enable_shared_from_this<line> {
   void read();
   void deliver(std::vector<bytes> frames);
   void fail(std::string_view reason);
-  /// The caller holds `mutex_`.
+  /// Writes as many queued frames as the socket accepts. The caller must hold `mutex_`.
   void write_queued();
 
   const std::shared_ptr<socket_context> context_;

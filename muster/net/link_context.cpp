@@ -106,7 +106,8 @@ void link_context::expect(const std::string& address, std::string_view name) {
   } else if (expected_names_.erase(address) != 0 && departed_.size() < departed_max) {
     departed_.insert(address);
   }
-  // A removed node may still run, so what is known about its endpoints stays until another node takes the address.
+  // Keep the accepted endpoints of a removed node, because it may still be running. They are cleared when another node
+  // takes the address.
   if (!departed_.contains(address)) accepted_endpoints_.erase(address);
 }
 
@@ -138,8 +139,9 @@ void link_context::record_accepted(const std::string& address, std::size_t endpo
 
 bool link_context::is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name) {
   const std::string expected = expected_name_at(address);
-  // A seed's address may lead to this process. A removed node's address must not: keeping that connection would prevent
-  // us from finding the node again.
+  // No particular node is expected here. That is normal for a seed, whose address may even be our own. But reject a
+  // connection to ourselves at a removed node's address, because keeping it would prevent us from finding that node
+  // again.
   if (expected.empty()) return is_this_process && has_departed(address);
   if (is_this_process) {
     report_own_address(address, expected);
@@ -229,7 +231,7 @@ void link_context::report_dialed(const std::string& address, const result<void>&
 }
 
 void link_context::check_own_certificate(ssl_ctx_st* context) {
-  if (is_stopped) return;  // after a rejoin, another transport reports to the same guard
+  if (is_stopped) return;  // after a rejoin, a new transport reports to `join_guard` instead
   certificate->use(context);
   auto status = certificate->status();
   if (join_guard) join_guard->set_own_certificate(std::move(status));

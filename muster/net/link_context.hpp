@@ -58,7 +58,7 @@ class receiver_gate {
   std::shared_ptr<cluster::transport_receiver> receiver_;
 };
 
-/// The state shared by a transport's connections. Thread-safe. Internal to this folder and to Ice's transport.
+/// The state shared by a transport's connections. Thread-safe. Internal to this directory and to Ice's transport.
 struct link_context {
   /// The fields mean the same as in `transport_counters`.
   struct atomic_counters {
@@ -93,8 +93,8 @@ struct link_context {
   /// Plans an attempt to connect to `address`, which consists of `endpoints`.
   [[nodiscard]] cluster::dial_plan plan_dial(const std::string& address,
                                              const std::vector<config::endpoint_text>& endpoints) const;
-  /// Records that a process that may be the expected node has accepted a connection at the endpoint with this index.
-  /// Call it before the connection carries a frame, and for each open connection after `expect`.
+  /// Records that the endpoint with this index has accepted a connection, and that the peer there may be the expected
+  /// node. Call it before sending a frame on the connection. After `expect`, call it again for each open connection.
   void record_accepted(const std::string& address, std::size_t endpoint);
   /// Whether a connection to `address` has certainly reached a process other than the expected node. Logs why.
   /// `peer_name` is the name in the peer's certificate.
@@ -114,13 +114,14 @@ struct link_context {
   [[nodiscard]] bool leads_to_self(const listener& remote, const std::string& local_host) const;
   void report_own_address(const std::string& address, std::string_view expected_name);
   void report_misnamed(const std::string& address, std::string_view peer_name, std::string_view expected_name);
-  /// Reports a frame from a peer whose certificate has no name. The caller drops it, because the receiver does not
-  /// check the sender of a frame that comes without a name.
+  /// Counts a frame from a peer whose certificate has no name, and logs the first one. The caller must drop the frame,
+  /// because the receiver skips its check of the sender if there is no name.
   void report_unnamed();
 
   // These functions pass information to and from `join_guard`, if there is one.
   void report_dialed(const std::string& address, const result<void>& outcome) const;
-  /// A transport with TLS calls this at its start, and then every `certificate_check_interval`.
+  /// Checks this node's certificate, and passes the result to `join_guard`. A transport with TLS calls this when it
+  /// starts, and then every `certificate_check_interval`.
   void check_own_certificate(ssl_ctx_st* context);
   [[nodiscard]] bool must_appear_absent() const { return join_guard && join_guard->must_appear_absent(); }
 
@@ -146,7 +147,8 @@ struct link_context {
   mutable std::mutex mutex_;  // no other lock is taken while this one is held
   std::unordered_map<std::string, std::string> expected_names_;
   std::set<std::string, std::less<>> departed_;
-  /// See `record_accepted`. Has only addresses that are in `expected_names_` or `departed_`.
+  /// For each address, the indexes of the endpoints that have accepted a connection. Holds only addresses that are in
+  /// `expected_names_` or `departed_`.
   std::unordered_map<std::string, std::set<std::size_t>> accepted_endpoints_;
   std::set<std::string, std::less<>> logged_failures_;
   std::size_t connection_count_{0};

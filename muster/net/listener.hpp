@@ -11,7 +11,7 @@
 namespace muster::net {
 
 /// A node's listening sockets. On the loop's thread it accepts connections and sends their heartbeats. Internal to this
-/// folder.
+/// directory.
 class listener : public std::enable_shared_from_this<listener> {
  public:
   explicit listener(std::shared_ptr<socket_context> context) : context_{std::move(context)} {}
@@ -19,7 +19,7 @@ class listener : public std::enable_shared_from_this<listener> {
   /// Opens the sockets, and returns their endpoints with a wildcard expanded. Blocks to resolve host names. Fails with
   /// `already_exists` if an address is in use.
   [[nodiscard]] result<std::string> bind(const std::vector<config::endpoint_text>& endpoints);
-  /// Begins to accept. `address` names this node in the log.
+  /// Starts accepting connections. `address` identifies this node in the log.
   void start(std::string address);
   /// Frees the ports before it returns, and asks the peers to close their connections. Thread-safe.
   void close();

@@ -25,7 +25,7 @@ enum class reply_status : std::uint8_t {
 constexpr std::string_view node_type_id = "::Muster::ClusterNode";
 constexpr std::array<std::string_view, 2> node_type_ids{"::Ice::Object", node_type_id};  // sorted, as in `ice_ids`
 
-/// All views point into the message.
+/// A decoded Ice request. All views point into the received message.
 struct ice_request {
   std::string_view name{};
   std::string_view category{};
@@ -66,7 +66,7 @@ std::optional<ice_request> read_ice_request(ice_reader& from) {
   out.operation = from.string();
   out.target = start.first(start.size() - from.rest().size());
   out.mode = from.u8();
-  // No operation uses the context, whose entries are pairs of strings.
+  // Skip the request context, a list of string pairs, because no operation uses it.
   for (std::size_t strings = 2 * from.size(); strings > 0 && !from.failed(); --strings) (void)from.string();
   const std::size_t encapsulation_bytes = static_cast<std::uint32_t>(from.i32());
   if (encapsulation_bytes < encapsulation_header_bytes) return std::nullopt;
@@ -77,7 +77,8 @@ std::optional<ice_request> read_ice_request(ice_reader& from) {
   return out;
 }
 
-/// Bytes after the known parameters are ignored, because they may be optional parameters of a later version.
+/// Executes one request. Bytes after the known parameters are ignored, because they may be optional parameters of a
+/// later version.
 ice_outcome execute_request(const ice_request& request, std::vector<bytes>& frames) {
   if (request.name != "node" || !request.category.empty()) return {reply_status::no_such_object};
   if (!request.facet.empty()) return {reply_status::no_such_facet};

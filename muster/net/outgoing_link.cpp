@@ -14,7 +14,7 @@ outgoing_link::outgoing_link(std::shared_ptr<socket_context> context, std::strin
 cluster::send_outcome outgoing_link::enqueue(const cluster::shared_frame& frame) {
   const std::lock_guard lock{mutex_};
   if (context_->is_stopped) return cluster::send_outcome::accepted;
-  // Read the clock only once for the frames of one `flush`.
+  // Check for a heartbeat timeout only at the first frame of a batch, to avoid reading the clock for every frame.
   const bool joins_others = can_write_ && queue_.in_flight_bytes() != 0;
   if (connection_ && !joins_others && context_->now() - last_heartbeat_ > context_->silence_timeout) {
     end_connection(ending::lost);

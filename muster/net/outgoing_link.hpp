@@ -13,8 +13,8 @@ namespace muster::net {
 /// The connection to one address for one channel, and the frames that wait for it. It connects on demand. When a
 /// connection ends or cannot be opened, the waiting frames are lost.
 ///
-/// The sender's thread writes. The loop's thread writes the rest if the socket was full, reads the heartbeats, and
-/// reports failures to the receiver. Thread-safe. Internal to this folder.
+/// Frames are normally written on the sender's thread. The loop's thread writes the rest if the socket was full, reads
+/// the heartbeats, and reports failures to the receiver. Thread-safe. Internal to this directory.
 class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
  public:
   outgoing_link(std::shared_ptr<socket_context> context, std::string address, cluster_address parsed);

@@ -50,7 +50,7 @@ std::string header_of(const http_page& page) {
       status_line_of(page.outcome), page.content_type, page.body.size());
 }
 
-/// Returns the text before the first blank, and removes both from `line`.
+/// Returns the text before the first space, and removes that text and the space from `line`.
 std::string_view take_word(std::string_view& line) {
   const std::string_view word = line.substr(0, line.find(' '));
   line.remove_prefix(std::min(word.size() + 1, line.size()));

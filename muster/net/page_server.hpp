@@ -44,7 +44,7 @@ class page_server {
   ~page_server() { loop_.stop(); }
 
   [[nodiscard]] int port() const;
-  /// Begins to answer. Call it once.
+  /// Starts serving the pages. Call it once.
   void serve(page_map pages);
   /// Returns the whole HTTP response to `request`, which may be any bytes.
   [[nodiscard]] static std::string respond(const page_map& pages, std::string_view request);
@@ -66,7 +66,7 @@ class page_server {
 
   const os::file_descriptor listening_;
   page_map pages_;
-  std::map<std::uint64_t, exchange> exchanges_;  // by the order of their arrival
+  std::map<std::uint64_t, exchange> exchanges_;  // keyed by connection number, so the oldest comes first
   std::uint64_t accepted_count_{0};
   event_loop loop_;
 };

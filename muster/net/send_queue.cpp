@@ -7,7 +7,7 @@
 namespace muster::net {
 namespace {
 
-/// A batch of this size takes no further frame.
+/// No more frames are added to a batch once it has reached this size.
 constexpr std::size_t full_batch_bytes = std::size_t{32} * 1024;
 
 }  // namespace

@@ -9,10 +9,10 @@
 namespace muster::net {
 
 /// Queues the outgoing frames of one connection. It encodes several frames for one write, and keeps each frame until
-/// its last byte is written. Only `in_flight_bytes` is thread-safe. Internal to this folder.
+/// its last byte is written. Only `in_flight_bytes` is thread-safe. Internal to this directory.
 class send_queue {
  public:
-  /// Returns false if the frame would take `in_flight_bytes` above `bytes_max`.
+  /// Queues a frame. Returns false instead if `in_flight_bytes` would then exceed `bytes_max`.
   [[nodiscard]] bool push(const cluster::shared_frame& frame, std::size_t bytes_max);
   /// Queues the close message behind the frames. Do not call `push` afterwards.
   void push_close() noexcept { owes_close_ = true; }

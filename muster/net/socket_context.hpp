@@ -13,7 +13,7 @@ namespace muster::net {
 class line;
 
 /// The state shared by the listener and the connections of a `socket_transport`. Each of them lives as long as one of
-/// its callbacks waits in `loop` or `poller`, and keeps this object alive. Internal to this folder.
+/// its callbacks waits in `loop` or `poller`, and keeps this object alive. Internal to this directory.
 struct socket_context : link_context {
   using link_context::link_context;
 
@@ -23,7 +23,8 @@ struct socket_context : link_context {
   std::shared_ptr<os::socket_poller> poller;  ///< if null, `loop` reads the frames
   bool is_guest{false};
   std::atomic<std::uint64_t> adopted_lines{0};
-  actor_kernel::guarded<std::unordered_map<std::string, std::weak_ptr<line>>> lines;  ///< the open ones, by address
+  /// The open connections between guests and members, by address.
+  actor_kernel::guarded<std::unordered_map<std::string, std::weak_ptr<line>>> lines;
   event_loop loop;
 };
 

@@ -81,7 +81,8 @@ class socket_transport final : public counting_transport {
       return open ? open->send(frame) : send_outcome::accepted;
     }
     const auto link = find_or_make(address, channel);
-    return link ? link->enqueue(frame) : send_outcome::accepted;  // a retry would not help
+    // Without a link, drop the frame but report it as accepted, because a retry would not help.
+    return link ? link->enqueue(frame) : send_outcome::accepted;
   }
   void flush(const std::string& address, cluster::channel channel) override {
     if (const auto link = find(address, channel)) link->flush();
@@ -120,7 +121,8 @@ class socket_transport final : public counting_transport {
     return peer == peers_.end() ? nullptr : peer->second.at(static_cast<std::size_t>(channel)).lock();
   }
 
-  /// Null if the address is unusable, or the transport has stopped.
+  /// Returns the link for this address and channel, and creates it if needed. Null if the address is unusable, or if
+  /// the transport has stopped.
   std::shared_ptr<outgoing_link> find_or_make(const std::string& address, cluster::channel channel) {
     if (auto link = find(address, channel)) return link;
     auto parsed = context_->usable_address(address);
@@ -146,7 +148,8 @@ class socket_transport final : public counting_transport {
   const std::shared_ptr<listener> listener_;
   bool has_started_{false};
   mutable std::mutex mutex_;  // no other lock is taken while this one is held
-  /// Only pending callbacks keep a link alive, so a link without a connection expires.
+  /// The links to each address, one per channel. Only pending callbacks keep a link alive, so a link without a
+  /// connection expires.
   std::unordered_map<std::string, std::array<std::weak_ptr<outgoing_link>, channels.size()>> peers_;
 };
 

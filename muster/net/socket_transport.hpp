@@ -12,7 +12,8 @@ class socket_poller;
 
 namespace muster::net {
 
-/// Names a setting that only Ice's transport honours, such as "the property Ice.SOCKSProxyHost".
+/// Returns a description of the first setting that only Ice's transport supports, such as "the property
+/// Ice.SOCKSProxyHost". Nullopt if there is none.
 [[nodiscard]] std::optional<std::string> setting_that_needs_ice(const transport_options& options);
 
 /// Makes Muster's own transport, for tcp and ssl (docs/internals/protocols/cluster.md). A connection carries frames in
@@ -22,7 +23,7 @@ namespace muster::net {
 /// `stop` returns at once. The destructor waits up to `stop_timeout` for the connections to close, and must not run
 /// inside a call to the receiver. `log` must outlive the transport, and must not call it.
 ///
-/// Fails with `invalid_argument` and a message that names the setting, also for one that needs Ice.
+/// Fails with `invalid_argument` if a setting is invalid or needs Ice. The message names the setting.
 [[nodiscard]] result<std::shared_ptr<counting_transport>> make_socket_transport(
     transport_options options, event_log& log, std::shared_ptr<os::socket_poller> poller);
 

@@ -96,7 +96,7 @@ std::vector<std::string> interface_addresses(const std::string& wildcard) {
     const int family = entry->ifa_addr == nullptr ? AF_UNSPEC : entry->ifa_addr->sa_family;
     if (family != AF_INET && (family != AF_INET6 || wildcard != "::")) continue;
     std::string host = to_socket_address(*entry->ifa_addr).host;
-    // A link-local address is useless on other hosts.
+    // Skip link-local addresses, which other hosts cannot use.
     if (!host.starts_with("fe80:")) {
       ((entry->ifa_flags & IFF_LOOPBACK) != 0 ? loopback : outer).push_back(std::move(host));
     }
@@ -105,7 +105,7 @@ std::vector<std::string> interface_addresses(const std::string& wildcard) {
 }
 
 void prefer_version_4(std::vector<std::string>& hosts) {
-  // clang 19 warns of std::stable_partition in libstdc++ 12.
+  // Avoid std::stable_partition, because clang 19 emits a warning for it with libstdc++ 12.
   const auto is_version_6 = [](const std::string& host) { return host.find(':') != std::string::npos; };
   std::vector<std::string> last;
   std::ranges::copy_if(hosts, std::back_inserter(last), is_version_6);

@@ -7,27 +7,28 @@
 #include "muster/base/result.hpp"
 #include "muster/os/file.hpp"
 
-/// TCP sockets that never block. Internal to this folder.
+/// Functions for non-blocking TCP sockets. Internal to this directory.
 namespace muster::net {
 
 struct socket_address {
-  std::string host;  ///< numeric
+  std::string host;  ///< an IP address, not a host name
   int port{0};
 };
 
-/// The code is `unavailable` for a refused connection, `already_exists` for an address in use, and else `io_error`.
+/// Converts `errno_value` to an error. The code is `unavailable` for a refused connection, `already_exists` for an
+/// address in use, and else `io_error`.
 [[nodiscard]] tl::unexpected<error> socket_failure(int errno_value);
 
-/// A socket at "::" also takes connections over IPv4. Port 0 selects a free one.
+/// Opens a listening socket. A socket at "::" also accepts IPv4 connections. Port 0 selects a free port.
 [[nodiscard]] result<os::file_descriptor> listen_at(const socket_address& address);
 /// "::" if this machine has IPv6, and otherwise "0.0.0.0".
 [[nodiscard]] std::string widest_wildcard();
 /// How long to wait after `accept_from` has failed, for example with too many open files. The connection is still
 /// pending then, so an immediate retry would spin.
 inline constexpr std::chrono::milliseconds accept_pause{100};
-/// Returns no descriptor if no connection waits.
+/// Accepts one connection. Returns an invalid descriptor if none is pending.
 [[nodiscard]] result<os::file_descriptor> accept_from(int listening_socket);
-/// Returns at once. If the attempt fails later, the first read or write reports it.
+/// Starts connecting, and returns immediately. If the attempt fails later, the first read or write reports it.
 [[nodiscard]] result<os::file_descriptor> begin_connect(const socket_address& address);
 
 [[nodiscard]] socket_address local_address_of(int socket);

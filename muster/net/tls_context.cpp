@@ -14,7 +14,7 @@ namespace {
 
 using pkcs12_bundle = std::unique_ptr<PKCS12, decltype(&PKCS12_free)>;
 
-/// Null if the file has another format.
+/// Reads a PKCS12 file. Returns null if the file has another format.
 pkcs12_bundle read_pkcs12(const std::string& path) {
   const std::unique_ptr<BIO, decltype(&BIO_free)> file{BIO_new_file(path.c_str(), "rb"), &BIO_free};
   pkcs12_bundle bundle{file ? d2i_PKCS12_bio(file.get(), nullptr) : nullptr, &PKCS12_free};
@@ -35,7 +35,7 @@ bool use_pkcs12(SSL_CTX* context, PKCS12* bundle, const std::string& password) {
 }
 
 bool use_pem_key(SSL_CTX* context, const std::string& path, std::string password) {
-  // Given a password, even an empty one, OpenSSL does not ask at the terminal.
+  // Always set a password, even an empty one, so that OpenSSL does not prompt for one at the terminal.
   SSL_CTX_set_default_passwd_cb_userdata(context, password.data());
   const bool is_read = SSL_CTX_use_PrivateKey_file(context, path.c_str(), SSL_FILETYPE_PEM) == 1;
   SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
@@ -98,7 +98,7 @@ result<tls_context> make_tls_context(const config::property_map& properties, tls
 }
 
 certificate_needs needs_of(tls_use use) noexcept {
-  // Guests may have a CA of their own, which only the members trust.
+  // A guest need not trust its own certificate, because guests may have a separate CA that only the members trust.
   return {.as_server = use != tls_use::guest,
           .as_client = use != tls_use::https,
           .trusted_by_own_cas = use == tls_use::cluster};

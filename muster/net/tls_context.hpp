@@ -29,7 +29,8 @@ enum class tls_use : std::uint8_t {
 inline constexpr std::array<std::string_view, 6> tls_properties{
     "IceSSL.CAs", "IceSSL.CertFile", "IceSSL.DefaultDir", "IceSSL.KeyFile", "IceSSL.Password", "IceSSL.VerifyPeer"};
 
-/// Reads the files. Fails with `invalid_argument` and a message that names the property.
+/// Creates a TLS context from the files that the properties name. Fails with `invalid_argument` and a message that
+/// names the property.
 [[nodiscard]] result<tls_context> make_tls_context(const config::property_map& properties,
                                                    tls_use use = tls_use::cluster);
 

@@ -23,7 +23,7 @@ struct running_dials {
 };
 
 running_dials& dials_of_process() {
-  // It is never destroyed, because a static actor system may still dial while the process exits.
+  // This object is never destroyed, because a static actor system may still dial while the process exits.
   static running_dials& all = *new running_dials;
   return all;
 }
@@ -48,7 +48,7 @@ std::shared_ptr<tls_dial> dial_of(int socket) {
 
 void expect_name(SSL& connection, const expected_host& host) {
   auto* const checks = SSL_get0_param(&connection);
-  // A connection that Ice has opened by name keeps that name.
+  // If Ice has connected by host name, it has already set the name to verify, so leave that unchanged.
   if (host.name.empty() || X509_VERIFY_PARAM_get0_host(checks, 0) != nullptr) return;
   // Set the expected name before clearing the expected IP address, so that a failure leaves one check in place.
   if (X509_VERIFY_PARAM_set1_host(checks, host.name.c_str(), 0) != 1) return;

@@ -20,14 +20,14 @@ struct expected_host {
 /// Hooks into the handshakes that IceSSL makes with one numeric address, through a callback of OpenSSL. It fills two
 /// gaps in IceSSL's interface:
 ///
-/// - IceSSL compares a certificate with the host in the endpoint, which is now an address. The callback puts the
-///   configured name in its place. OpenSSL still does the checking.
+/// - IceSSL compares a certificate with the host in the endpoint, but that host has already been resolved to an IP
+///   address. The callback puts the configured name in its place. OpenSSL still does the checking.
 /// - IceSSL refuses a caller's certificate by closing the connection after the handshake, and the caller sees only a
-///   lost connection. The number of handshakes tells that from a port forwarder whose target is down.
+///   lost connection. Counting the finished handshakes distinguishes this from a port forwarder whose target is down.
 struct tls_dial {
   expected_host host;
   std::atomic<unsigned> finished_handshakes{0};
-  std::atomic<unsigned> certificate_alerts{0};  ///< from peers that reject a certificate during the handshake
+  std::atomic<unsigned> certificate_alerts{0};  ///< counts TLS alerts with which the peer rejected our certificate
 };
 
 /// Registers a `tls_dial` for this address and port until the result is destroyed. Callers that expect the same host

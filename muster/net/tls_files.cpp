@@ -14,7 +14,8 @@
 namespace muster::net {
 namespace {
 
-/// Some file systems keep times in whole seconds. With a shorter interval, a second write could go unnoticed there.
+/// How often to check the files for changes. It must not be shorter: some file systems store times in whole seconds, so
+/// a second write within the same second could go unnoticed.
 constexpr std::chrono::seconds tls_check_interval{1};
 
 /// Makes relative paths independent of the working directory, which a program may change later.
@@ -27,7 +28,8 @@ config::property_map with_absolute_directory(config::property_map properties) {
 
 std::string_view name_of(tls_use use) { return use == tls_use::https ? "https" : "cluster"; }
 
-/// A node keeps its name while it runs, and its peers compare that name with the certificate's.
+/// Fails if the renewed certificate has a different node name. A running node cannot change its name, and its peers
+/// compare that name with the one in the certificate.
 result<void> check_same_name(const X509* old_certificate, const X509* new_certificate) {
   const std::string old_name = node_name_in(old_certificate);
   const std::string new_name = node_name_in(new_certificate);

@@ -38,7 +38,7 @@ class tls_files {
 
   /// Starts a thread that calls `check` once a second. Fails with `limit_exceeded`.
   [[nodiscard]] result<void> start(renewal_callback on_renewal = {});
-  /// Ends the thread. After that, nothing is logged or called.
+  /// Stops the thread. Afterwards, this object logs nothing and calls no callback.
   void stop();
   /// Reloads the files if they have changed and have then been stable since the previous call, because a renewal may
   /// write them one by one. Logs one warning for each unusable version of the files. After `start`, only this object's
@@ -60,7 +60,7 @@ class tls_files {
   renewal_callback on_renewal_;
   file_states in_use_;
   file_states last_seen_;
-  bool has_warned_{false};  ///< about the files of `last_seen_`
+  bool has_warned_{false};  ///< a warning was logged for the files' state in `last_seen_`
 
   mutable std::mutex mutex_;  // no other lock is taken while this one is held
   tls_context current_;       // guarded by `mutex_`

@@ -22,7 +22,8 @@ namespace muster::net {
                       cause)};
 }
 
-/// IceSSL sends no alert when it rejects a caller's certificate.
+/// The cause to report if the peer closes right after the handshake. That is how IceSSL rejects a client's certificate:
+/// it sends no TLS alert.
 inline constexpr std::string_view closed_after_handshake = "it closes the connection after the TLS handshake";
 
 /// Whether a peer that sends this TLS alert has rejected our certificate.

@@ -14,7 +14,8 @@
 namespace muster::net {
 namespace {
 
-/// Writes to the socket whose number is the BIO's data. OpenSSL's own socket BIO would raise SIGPIPE.
+/// An OpenSSL BIO method that writes to a socket, whose descriptor is stored as the BIO's data. Unlike OpenSSL's own
+/// socket BIO, it does not raise SIGPIPE.
 const BIO_METHOD* quiet_socket_writer() {
   static const BIO_METHOD* const instance = [] {
     BIO_METHOD* const method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "muster socket");

@@ -18,8 +18,8 @@ enum class connection_side : std::uint8_t { connecting, listening };
 /// The first alternative name of the form `URI:muster:NAME` in the certificate, or else its last CN, or empty.
 [[nodiscard]] std::string node_name_in(const X509* certificate);
 
-/// TLS on a socket that never blocks. Unlike Asio's TLS stream, it reads and writes on the calling thread. One thread
-/// at a time may use it. Internal to this folder.
+/// A TLS session on a non-blocking socket. Unlike Asio's TLS stream, it reads and writes on the calling thread. One
+/// thread at a time may use it. Internal to this directory.
 class tls_session {
  public:
   tls_session(const tls_context& context, int socket, connection_side side);
@@ -29,7 +29,8 @@ class tls_session {
   /// Reads one TLS record, or returns 0 if none has arrived. `into` should have 16 KiB, the largest size of a record.
   /// Otherwise input may stay in OpenSSL's buffer, where polling the socket does not detect it.
   [[nodiscard]] result<std::size_t> read(std::span<std::uint8_t> into);
-  /// Returns how much was written. After 0, the next call must pass the same bytes.
+  /// Writes without blocking, and returns the number of bytes written. If that is 0, the next call must pass the same
+  /// bytes.
   [[nodiscard]] result<std::size_t> write(byte_view content);
 
   /// Applies `node_name_in` to the peer's certificate. Empty if there is none.

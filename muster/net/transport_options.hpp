@@ -47,7 +47,7 @@ struct transport_options {
 /// Totals since the transport started.
 struct transport_counters {
   std::uint64_t connections{0};  ///< outgoing connections opened
-  std::uint64_t refused{0};      ///< frames for which there was no room
+  std::uint64_t refused{0};      ///< frames rejected because the send queue was full
   std::uint64_t lost{0};         ///< accepted frames whose connection broke or could not be opened
   std::uint64_t oversized{0};    ///< outgoing or incoming frames that were dropped as too large
   std::uint64_t unusable_addresses{0};
@@ -61,13 +61,15 @@ class counting_transport : public cluster::transport {
   [[nodiscard]] virtual transport_counters counters() const = 0;
 };
 
-/// Fails with `invalid_argument` and a message that names the option or property, its value and the allowed values.
+/// Validates the options. Fails with `invalid_argument` and a message that names the option or property, its value and
+/// the allowed values.
 [[nodiscard]] result<void> check(const transport_options& options);
 [[nodiscard]] bool uses_tls(const transport_options& options);
 /// Whether a property concerns the connections between nodes. Others configure the program's own use of Ice.
 [[nodiscard]] bool is_transport_property(std::string_view name);
 
-/// The address of a node that has opened `bound_endpoints`. Fails with `invalid_argument` if peers could not use it.
+/// Returns the address that a node listening at `bound_endpoints` advertises to its peers. Fails with
+/// `invalid_argument` if peers could not use it.
 [[nodiscard]] result<std::string> address_to_publish(const transport_options& options,
                                                      const std::string& bound_endpoints);
 /// Logs a warning if other machines can reach the node without TLS. The options must have passed `check`.

@@ -9,9 +9,9 @@
 namespace muster::deployment {
 
 /// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
-/// activation at a time. The requests for which a group's policy has chosen the same members share one *search*.
-/// It activates these members, and the next candidate for each that fails. It ends when enough members are active, when
-/// none is left to try, or when a member is late (`options::member_timeout`).
+/// activation at a time. Requests share one *search* if the replica group's load balancing has chosen the same members
+/// for them. A search activates those members, and tries the next candidate whenever one fails. It ends when enough
+/// members are active, when none is left to try, or when a member starts too slowly (`options::member_timeout`).
 class activations {
  public:
   activations(shared_state& shared, grid_state_builder& grid, node_requests& requests)
@@ -33,7 +33,7 @@ class activations {
     std::string server;
     std::string node;
     instant start_time{};
-    bool is_late{false};  ///< later requests prefer the other members of its replica group
+    bool is_late{false};  ///< the start is too slow, so later requests prefer other members of the group
   };
 
   struct search {

@@ -157,8 +157,9 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
     if (before != nullptr && after != nullptr && *before != *after) update.is_live[after->id] = style.is_live;
   }
   if (!subscribers_.contains(node)) {
-    // If the node is about to subscribe, the caller waits for it, and treats its first confirmation as the result of
-    // the review. So the node's first assignment must include the review.
+    // Remember the servers that the node must check again (`is_reviewed`), so that its first assignment includes them.
+    // If the node is about to subscribe, the caller waits for it, and takes its first confirmation as the result of
+    // that check.
     for (const auto& [before, after] : changes) {
       if (after == nullptr || !style.is_reviewed || !grid_.presence_of(node)) continue;
       update.is_live[after->id] = style.is_live;
@@ -305,7 +306,7 @@ void assignments::send(const std::string& node, draft update) {
 void assignments::restart_by_request(const descriptor::server_entry& server) {
   const auto* reported = grid_.current().servers.find(server.id);
   if (reported == nullptr || reported->status.pid == 0) return;
-  // No request waits under the id 0, so the replies are ignored.
+  // Use request id 0, which no pending request has, so that the replies are ignored.
   sessions_.send(server.node, node_protocol::request{0, node_protocol::stop_server{server.id}});
   if (!reported->status.starts_on_demand && reported->status.state != node_protocol::server_state::deactivating) {
     sessions_.send(server.node, node_protocol::request{0, node_protocol::start_server{server.id}});

@@ -39,7 +39,7 @@ struct confirmation {
 /// (`grid_state::leaving_servers`).
 ///
 /// A node restarts a server whose properties change, unless the change is *live*. Only the master that has made a
-/// change knows that it is live, and remembers it for a node that is away.
+/// change knows that it is live, and remembers that for disconnected nodes.
 ///
 /// A *removal* tells a node to delete the data of a removed server or service. A failed update must delete nothing, so
 /// a removal is *held* until `release_removals` sends it or `cancel_removals` discards it. A released removal is kept
@@ -113,14 +113,14 @@ class assignments {
 
   struct pending_removal {
     node_protocol::removal content;
-    std::uint64_t serial{0};  ///< of the change that removed the server or service
+    std::uint64_t serial{0};  ///< the serial of the change that removed the server or service
     bool is_held{true};
     std::uint64_t assignment_number{0};  ///< 0 until it is sent
   };
 
   [[nodiscard]] bool must_withhold(const descriptor::server_entry& server) const;
   /// Adds the server to the draft. Skips a withheld server. Also skips a server whose plan is the same as for
-  /// `old_entry`, unless the update is a review.
+  /// `old_entry`, unless `style` asks the node to check unchanged servers too.
   void add_server(draft& update, const descriptor::server_entry& server,
                   const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);
@@ -137,10 +137,11 @@ class assignments {
   node_sessions& sessions_;
   const grid_state_builder& grid_;
   by_name<std::deque<unconfirmed_assignment>> subscribers_;
-  /// For each node and withheld server, the changes that wait for that server. No inner map is empty.
+  /// Maps each node, and each server that is not sent to it yet because it still runs elsewhere, to the changes that
+  /// wait for that server. No inner map is empty.
   by_name<by_name<serial_range>> withheld_;
   by_name<live_flags> missed_;        ///< by node: the changes that it may have missed while it was not subscribed
-  by_name<name_set> missed_reviews_;  ///< by node: the servers to review once it subscribes
+  by_name<name_set> missed_reviews_;  ///< for each node, the servers that it must check again when it subscribes
   by_name<std::vector<pending_removal>> removals_;  ///< by node
   /// By node: the servers that were added while the node was not subscribed. Removing such a server deletes no data:
   /// this registry never sent it to the node, so any data under its id belongs to another registry.

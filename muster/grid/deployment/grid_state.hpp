@@ -29,7 +29,7 @@ struct active_node final : catalog::counted<active_node> {
   std::string address;  ///< the network address from which the node has connected
   node_protocol::load_averages load;
   std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
-  std::optional<bool> runs_programs;                       ///< a node of release 0.2.0 does not say
+  std::optional<bool> runs_programs;                       ///< nullopt for nodes up to release 0.2.0
   bool may_run_programs{true};                             ///< whether the node's certificate allows it to run programs
   std::uint32_t protocol_version;
 };
@@ -73,16 +73,16 @@ struct grid_state {
   catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
   // Problem texts for the operator, by node name. The node need not have a session.
   catalog::named_map<std::string> complaints;  ///< see `node_protocol::complaint`
-  catalog::named_map<std::string> rivals;      ///< a second process has lately claimed the node's name
+  catalog::named_map<std::string> rivals;      ///< a second process has recently tried to use the node's name
   /// For each node with a session, the changes that the node has seen and this replica lacks.
   catalog::named_map<std::shared_ptr<const node_protocol::missing_changes>> missing_changes;
   /// For each node with a session, the revocations that it has stored. A list that equals `revoked` shares that
   /// pointer. If there are revocations and the node is too old to enforce them, its entry is null.
   catalog::named_map<std::shared_ptr<const trust::revocations>> stored_revocations;
-  std::shared_ptr<const trust::revocations> revoked;      ///< this replica's list at the time of the last confirmation
+  std::shared_ptr<const trust::revocations> revoked;  ///< this replica's revocations when a node last confirmed its own
   catalog::named_map<node_protocol::usage_report> usage;  ///< the latest report of each node with a session
 
-  /// Null until the node has measured the server's present process.
+  /// The server's resource usage. Null until the node has measured the server's current process.
   [[nodiscard]] const node_protocol::server_usage* usage_of(const reported_server& server) const {
     const auto* report = usage.get(server.node);
     if (report == nullptr) return nullptr;

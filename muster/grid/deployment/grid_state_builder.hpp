@@ -27,7 +27,7 @@ class grid_state_builder {
   [[nodiscard]] result<void> handle_report(const std::string& node, node_protocol::report report);
   void handle_usage(const std::string& node, node_protocol::usage_report usage);
   void handle_load(const std::string& node, const node_protocol::load_averages& load);
-  /// A node is *silent* while it does not answer pings.
+  /// Records whether the node is *silent*, which means that it does not answer pings.
   void handle_silence(const std::string& node, bool is_silent);
   /// The node's session has ended.
   void handle_ended(const std::string& node);
@@ -36,7 +36,7 @@ class grid_state_builder {
   void handle_missing_changes(const std::string& node, node_protocol::missing_changes missing);
   /// Records which revocations the node has stored.
   void handle_revocations(const std::string& node, trust::revocations stored);
-  /// `shared_state::revoked` has changed.
+  /// Call it when the list of revoked certificates (`shared_state::revoked`) has changed.
   void handle_revoked_changed();
   void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
@@ -54,7 +54,8 @@ class grid_state_builder {
     return !awaited_.empty() || !unreported_.empty() || !avoided_.empty() || !complaint_ends_.empty() ||
            !rivalry_ends_.empty();
   }
-  /// Returns nullopt unless the node is awaited, or has a session and has reported its servers.
+  /// Whether the node is responsive, silent, or expected to connect soon. Nullopt if it is not expected and has not
+  /// reported its servers in a current session.
   [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
   /// The longest deactivation timeout among the servers that the node has reported.
   [[nodiscard]] duration longest_deactivation(std::string_view node) const;
@@ -85,7 +86,7 @@ class grid_state_builder {
   by_name<connected_node> nodes_;
   by_name<instant> awaited_;     ///< by node: the time when the wait for its first report ends
   by_name<instant> unreported_;  ///< nodes that connected but sent no report, and when each entry expires
-  by_name<instant> avoided_;     ///< by server: see `avoid_until`
+  by_name<instant> avoided_;     ///< for each server, until when replica groups avoid it
   by_name<instant> complaint_ends_;
   by_name<instant> rivalry_ends_;
   grid_state current_;

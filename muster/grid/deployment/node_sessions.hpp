@@ -49,7 +49,7 @@ class node_sessions {
   void handle_closed(node_protocol::link_id link);
   void tick();
 
-  /// The node must have a session.
+  /// Sends a message to a node, which must have a session.
   void send(const std::string& node, node_protocol::to_node message);
   void broadcast_status();
   void broadcast_members();
@@ -58,11 +58,11 @@ class node_sessions {
   void close_link(node_protocol::link_id link, std::string_view reason);
   void close_all(std::string_view reason);
 
-  /// The node must have a session.
+  /// The description of the node's machine. The node must have a session.
   [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;
-  /// The node must have a session.
+  /// The protocol version of the node's session, which must exist.
   [[nodiscard]] std::uint32_t version_of(const std::string& node) const { return sessions_.at(node).node.version(); }
-  /// The node must have a session.
+  /// The node's network address and certificate. The node must have a session.
   [[nodiscard]] const trust::peer& origin_of(const std::string& node) const { return sessions_.at(node).node.origin; }
   [[nodiscard]] instant next_deadline() const noexcept;
 
@@ -99,7 +99,7 @@ class node_sessions {
   shared_state& shared_;
   observer& observer_;
   by_name<session> sessions_;
-  by_name<challenge> challenges_;                             ///< each name here has a session
+  by_name<challenge> challenges_;  ///< by node name; every such node also has an entry in `sessions_`
   std::map<node_protocol::link_id, std::string> node_names_;  ///< the node name for each link of a session or rival
   instant next_ping_{};
 };

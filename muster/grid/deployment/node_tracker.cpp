@@ -165,7 +165,8 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);
   } else if (is_first_report) {
-    // The node may have joined this grid since it reported a problem. If not, it reports the problem again.
+    // Clear any problem that the node reported earlier, because it may have joined this grid since. If the problem
+    // persists, the node reports it again.
     grid_.handle_complaint(node, /*text=*/{});
     requests_.handle_presence_changed(node);
   }

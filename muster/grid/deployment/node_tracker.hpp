@@ -27,8 +27,8 @@ class node_tracker final : private node_sessions::observer {
   /// tracker follows the nodes as they carry out the change, and then lets them delete the data of removed servers. A
   /// change counts as this replica's own if both calls show a master that accepts changes, in the same term.
   void handle_replica_state(replica_state current, instant now);
-  /// Sets how nodes carry out this replica's own changes, until the next call. Meanwhile, only the application
-  /// `style.application` may be changed.
+  /// Sets how nodes apply the changes that this replica commits from now on. Until the next call, those changes must
+  /// affect only the application `style.application`.
   void set_update_style(update_style style) { next_style_ = std::move(style); }
   /// Sets the servers that were disabled in an imported IceGrid. Each node disables them when they are assigned.
   void set_disabled_by_import(name_set servers) { shared_.disabled_by_import = std::move(servers); }

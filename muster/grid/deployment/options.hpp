@@ -15,7 +15,8 @@ struct options {
   bool logs_servers{false};  ///< log each server that a node gains or loses (IceGrid.Registry.Trace.Server)
   /// A node loses its session if it sends nothing for this long. Zero disables the timeout.
   duration session_timeout{std::chrono::seconds{30}};
-  /// The replica pings more often if necessary, so that three pings fit into the session timeout.
+  /// The time between pings to a node. The replica pings more often if necessary, so that three pings fit into the
+  /// session timeout.
   duration ping_interval{std::chrono::seconds{1}};
   /// A node that misses this many pings in a row is *silent*: the requests already sent to it fail, but its session
   /// continues.
@@ -37,9 +38,11 @@ struct options {
   duration replication_timeout{std::chrono::seconds{2}};
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
   duration activation_doubling_interval{std::chrono::seconds{2}};
-  /// These limit how long a locate request waits for the chosen members of a group while another member is active. The
-  /// request gives up when `member_timeout` has passed, and the other member has been active for a *lag*. The lag is
-  /// that member's start time, clamped to these bounds, because the start times of slow servers vary more.
+  /// These limit how long a locate request waits for the chosen members of a replica group to start, if another member
+  /// is already active. The request stops waiting when both conditions hold:
+  /// - It has waited for `member_timeout`.
+  /// - The other member has been active for as long as it took to start, clamped to [`member_lag_min`,
+  ///   `member_lag_max`]. Slow servers get more time, because their start times vary more.
   duration member_timeout{std::chrono::seconds{2}};
   duration member_lag_min{std::chrono::seconds{1}};
   duration member_lag_max{std::chrono::seconds{5}};

@@ -40,7 +40,7 @@ struct ready {
   std::vector<outgoing> messages;
   std::vector<node_protocol::link_id> links_to_close;
   std::vector<event> events;
-  std::vector<std::pair<ticket, request_outcome>> answers;   ///< to `handle_request` and `handle_locate`
+  std::vector<std::pair<ticket, request_outcome>> answers;   ///< the answers to `handle_request` and `handle_locate`
   std::vector<std::pair<ticket, rollout_outcome>> rollouts;  ///< the answers to `handle_await_applied`
   std::vector<node_protocol::session_event> for_agents;
   std::vector<node_news> news;

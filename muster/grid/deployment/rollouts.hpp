@@ -35,7 +35,7 @@ class rollouts {
   struct rollout {
     std::uint64_t first_serial{0};
     std::uint64_t last_serial{0};
-    instant phase_start{};  ///< when the nodes began to install, or later to delete
+    instant phase_start{};  ///< when the current phase (installing, or deleting data) began
     name_set pending_nodes{};
     rollout_outcome outcome{};
     std::vector<ticket> callers{};

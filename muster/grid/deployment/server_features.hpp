@@ -18,7 +18,7 @@ struct server_feature {
   catalog::release release;        ///< the first release whose replicas withhold such servers from older nodes
 };
 
-/// Oldest first.
+/// All features that old nodes lack, oldest first.
 inline constexpr auto server_features = std::to_array<server_feature>({
     {"environment file", descriptor::has_environment_file, node_protocol::version_with_environment_files,
      catalog::release_with::environment_files},

@@ -31,7 +31,7 @@ struct shared_state {
   replica_state replica{};
   instant now{};
   ready effects{};
-  name_set disabled_by_import{};                        ///< see `server_notice::disabled`
+  name_set disabled_by_import{};                        ///< servers that were disabled in an imported IceGrid
   std::shared_ptr<const trust::revocations> revoked{};  ///< null unless the grid's certificates have roles
 
   void send(node_protocol::link_id link, node_protocol::to_node message) {

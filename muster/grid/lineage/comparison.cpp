@@ -27,7 +27,7 @@ bool overrules(const history& other, const history& own) noexcept {
   return has_decision(may_be_replaced ? terms.subspan(1) : terms);
 }
 
-/// `last`, or the last serial before the first of `terms` if that is lower.
+/// Returns the serial just before `terms` begin, but at most `last`.
 serial last_before(steps terms, serial last) noexcept {
   return terms.empty() ? last : std::min(last, serial{terms.front().first.value() - 1});
 }
@@ -73,8 +73,8 @@ comparison compare(const history& own, const history& other) noexcept {
   if (is_copy_of(other, own)) out.copy = copy_side::other;
   if (is_copy_of(own, other)) out.copy = copy_side::own;
   out.shortfall = shortfall_of(own, other, out);
-  // If each history has a decision that the other lacks, the one in the lower term may be the older, so it must not
-  // overrule.
+  // If each history has a forced term that the other lacks, only the history with the higher last term overrules. The
+  // other one's forced term may be the older decision.
   if (out.overrules && out.relation != relation::successor && overrules(own, other)) {
     out.overrules = false;
     if (out.shortfall == shortfall::given_up) out.shortfall = shortfall::by_promotion;

@@ -19,18 +19,18 @@ enum class relation : std::uint8_t {
   rival,        ///< the numbers are equal: two masters have started independently
 };
 
-/// Which of two histories is a *copy*: all terms that only it has were begun on a restored or cloned database. If that
-/// holds for both, the one whose own terms were replicated is the *original*. A higher term number does not make a copy
-/// authoritative.
+/// Which of two histories is a *copy*. A history is a copy if every term that only it has began on a restored or cloned
+/// database. If that is true of both, the one whose extra terms were replicated is the *original*. A higher term number
+/// does not make a copy authoritative.
 enum class copy_side : std::uint8_t { neither, own, other };
 
 /// Why the other history lacks changes of the local one. The unreplicated changes of a copy do not count.
 enum class shortfall : std::uint8_t {
   none,
   lag,           ///< the other history is behind, and may still catch up
-  by_copy,       ///< a copy has begun a term without them
-  by_promotion,  ///< a replica was promoted without them, and no forced term `overrules` them
-  given_up,      ///< they were discarded by force, an import, or a failover (only unacknowledged ones)
+  by_copy,       ///< a restored or cloned database has begun a new term without the changes
+  by_promotion,  ///< a replica was promoted without the changes, and no operator has discarded them
+  given_up,      ///< the changes were discarded by force, by an import, or (if unacknowledged) by a failover
 };
 
 struct comparison {
@@ -38,8 +38,9 @@ struct comparison {
   copy_side copy{copy_side::neither};
   replication::shortfall shortfall{shortfall::none};
   serial fork{};  ///< the last change that both have
-  /// The other history has a term of `term_origin::decision` that the local one lacks. If each has such a term, only
-  /// the history with the higher last term overrules.
+  /// Whether an operator's decision makes the other history win: it has a term of `term_origin::decision`, such as a
+  /// forced promotion, that the local one lacks. If each has such a term, only the history with the higher last term
+  /// overrules.
   bool overrules{false};
 
   [[nodiscard]] bool has_same_database() const noexcept { return relation != relation::other_database; }
@@ -57,7 +58,7 @@ struct comparison {
 /// Compares two histories. Replicas and nodes use the result to decide which replica is authoritative.
 [[nodiscard]] comparison compare(const history& own, const history& other) noexcept;
 
-/// Whether two replicas hold a change of a term that `own` has and `other` lacks.
+/// Whether any change from the terms that `own` has and `other` lacks has reached a second replica.
 [[nodiscard]] bool has_replicated_apart(const history& own, const history& other) noexcept;
 
 }  // namespace muster::replication

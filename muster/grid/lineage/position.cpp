@@ -103,7 +103,7 @@ term decode_term(byte_reader& in) {
 }
 
 lineage decode_lineage(byte_reader& in) {
-  constexpr std::size_t step_bytes_min = 18;  // one byte of number, sixteen of id, one of serial
+  constexpr std::size_t step_bytes_min = 18;  // at least 1 byte for the number, 16 for the id, 1 for the serial
   std::vector<lineage_step> steps(in.count(step_bytes_min));
   for (auto& step : steps) {
     step.term = decode_term(in);

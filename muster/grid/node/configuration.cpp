@@ -17,8 +17,8 @@ std::string on_one_line(std::string text) {
   return text;
 }
 
-/// Escapes the `reserved` characters and the spaces at both ends. As in IceGrid 3.7, a backslash is doubled only before
-/// another backslash or an escaped character, so `C:\dir` stays as it is.
+/// Escapes the `reserved` characters, and any leading or trailing spaces. As in IceGrid 3.7, a backslash is doubled
+/// only before another backslash or an escaped character, so `C:\dir` stays as it is.
 std::string escape(std::string_view text, std::string_view reserved) {
   const std::size_t first = text.find_first_not_of(' ');
   const std::size_t last = text.find_last_not_of(' ');
@@ -35,12 +35,13 @@ std::string escape(std::string_view text, std::string_view reserved) {
   return out;
 }
 
-/// Also doubles a backslash at the end of the name, which would otherwise escape the `=` in `name=value`.
+/// Escapes a property name. A trailing backslash is doubled, because it would otherwise escape the `=` in `name=value`.
 std::string escaped_name(std::string_view name) { return escape(name, "#=") + (name.ends_with('\\') ? "\\" : ""); }
 
 bool concerns_tls(std::string_view text) { return text.find("IceSSL") != text.npos; }
 
-/// A server that configures TLS may register adapters with its own certificate, which only a replica can verify.
+/// Whether the server has any IceSSL setting. Such a server cannot use the local locator: it may register adapters with
+/// its own certificate, which only a replica can verify.
 bool configures_tls(const descriptor::server_plan& plan, const configuration& node_settings) {
   const auto has_tls_property = [](const descriptor::communicator_plan& communicator) {
     return std::ranges::any_of(communicator.properties, concerns_tls, &descriptor::property::name);

@@ -21,7 +21,7 @@ struct caller {
   std::uint64_t request{0};
 };
 
-/// The `caller::link` of the node's own locator.
+/// The value of `caller::link` for requests that come from the node's own locator, not from a replica.
 inline constexpr link_id local_link{std::numeric_limits<std::uint64_t>::max()};
 
 /// The state that the parts of one node share. `node` owns it, and sets `now` with each input.
@@ -36,10 +36,12 @@ struct context {
   std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
   duration wall_clock_offset{};
   bool has_failing_disk{false};
-  std::optional<instant> drained_at{};  ///< set while the node is drained: when its servers stop
-  /// For each service, its assigned non-Ice servers that have listened on their ports at least once, under any plan.
+  std::optional<instant> drained_at{};  ///< set while the node is drained: the time at which its servers must stop
+  /// Maps each service to its non-Ice servers on this node that have listened on their port at least once, in any
+  /// version.
   std::map<std::string, std::set<std::string>> listeners{};
-  /// The subset of `listeners` that passed their check without a warning, and so did not listen only on loopback.
+  /// The subset of `listeners` that other machines could reach: their check passed without a warning, such as the one
+  /// about listening only on loopback.
   std::map<std::string, std::set<std::string>> reachable_listeners{};
 
   [[nodiscard]] std::int64_t wall_clock_ms() const noexcept {
@@ -57,7 +59,8 @@ struct context {
   }
 };
 
-/// Puts the effects of one server into the node's context. Each part of the server has a copy.
+/// Queues the host actions, remote calls and log events of one server in the node's `context`. Each component of a
+/// `server` holds a copy.
 struct server_effects {
   std::string id;
   context& shared;

@@ -26,7 +26,8 @@ char take_character(std::string_view& rest) {
 
 void skip_blanks(std::string_view& rest) { rest.remove_prefix(std::min(rest.find_first_not_of(blanks), rest.size())); }
 
-/// `rest` begins with the opening quote. Returns false if there is no closing one.
+/// Consumes a quoted string from `rest`, which begins with the opening quote, and appends its content to `value`.
+/// Returns false if the closing quote is missing.
 bool take_quoted(std::string_view& rest, std::string& value) {
   const char quote = take_character(rest);
   while (!rest.empty()) {
@@ -42,7 +43,8 @@ bool take_quoted(std::string_view& rest, std::string& value) {
   return false;
 }
 
-/// Takes the rest of the line. Quotes and `#` are ordinary characters there, and blanks at its end do not count.
+/// Consumes the rest of the line and appends it to `value`, without trailing blanks. Quotes and `#` have no special
+/// meaning here.
 void take_unquoted(std::string_view& rest, std::string& value) {
   std::size_t kept = value.size();
   while (!rest.empty() && !rest.starts_with('\n')) {

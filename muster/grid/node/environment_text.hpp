@@ -10,7 +10,7 @@ namespace muster::grid_node {
 
 struct environment_text {
   std::vector<std::string> variables{};  ///< `NAME=value`
-  std::string warning{};                 ///< it names the lines in which a value seems to end with a comment
+  std::string warning{};                 ///< names the lines in which a value seems to end with a comment
 };
 
 /// Parses the format of systemd's `EnvironmentFile=`. Also accepts a byte order mark, and `export` before a name. Fails

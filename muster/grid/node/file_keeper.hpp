@@ -8,10 +8,10 @@
 
 namespace muster::grid_node {
 
-/// Keeps one of the node's files up to date. It has one write under way at a time, and repeats one that has failed.
+/// Keeps one of the node's state files up to date. It runs one write at a time, and retries failed writes.
 class file_keeper {
  public:
-  /// Each new cause of a failure is logged as `failure_event`, with a message.
+  /// A failed write is logged as `failure_event`, unless the previous write failed with the same error.
   file_keeper(context& shared, event failure_event) : shared_{shared}, failure_event_{std::move(failure_event)} {}
 
   void note_change() noexcept { is_stored_ = false; }
@@ -28,7 +28,7 @@ class file_keeper {
   context& shared_;
   const event failure_event_;
   bool is_stored_{true};
-  std::optional<std::uint64_t> ticket_;  ///< of the write that is under way
+  std::optional<std::uint64_t> ticket_;  ///< identifies the write in progress
   instant retry_at_{};
   std::string logged_failure_;
 };

@@ -10,8 +10,9 @@ namespace muster::grid_node {
 /// A replica with which the machine has a session.
 struct replica_contact {
   node_protocol::replica_address address;
-  bool is_silent{false};    ///< the replica has sent nothing for `replica_silence_max`
-  bool is_outdated{false};  ///< it lacks changes that the machine has seen, and that may still exist elsewhere
+  bool is_silent{false};  ///< the replica has sent nothing for `replica_silence_max`
+  /// The replica lacks changes that this machine has seen, and that another replica may still have.
+  bool is_outdated{false};
 
   friend bool operator==(const replica_contact&, const replica_contact&) = default;
 };
@@ -20,9 +21,10 @@ struct replica_contact {
 struct grid_view {
   uuid database{};  ///< none until the machine has met its first replica
   std::vector<replica_contact> replicas{};
-  std::size_t known_replicas{0};  ///< with or without a session
+  std::size_t known_replicas{0};  ///< the number of known replicas, including those without a session
 
-  /// Whether some replicas respond, but all of those are stale. The machine then knows its own servers best.
+  /// Whether at least one replica responds, and all responding replicas are stale. In that case the machine has newer
+  /// information about its own servers than the replicas do.
   [[nodiscard]] bool hears_only_outdated() const {
     const auto hears = [this](bool is_outdated) {
       return std::ranges::any_of(replicas,

@@ -16,9 +16,9 @@
 /// node requests and the events that the host reports. For each server, the host performs the actions in order and
 /// reports the events in order.
 ///
-/// A server is all the processes that its start has produced. One of them is *the server's process*: the one that has
-/// registered. Without one it is the node's child, or a descendant if the child has exited with 0. The processes that
-/// outlive it are its *leftovers*.
+/// A server consists of the process that the node started and all its descendants. One of them is *the server's
+/// process*: the one that has registered. If none has registered, it is the node's child, or a descendant if the child
+/// has exited with 0. The processes that outlive the server's process are called *leftovers*.
 namespace muster::grid_node {
 
 using shared_plan = std::shared_ptr<const descriptor::server_plan>;
@@ -38,22 +38,23 @@ struct store_enabled {
   bool is_enabled{true};
 };
 
-/// Stores durably whether the node is drained. This action has no server.
+/// Stores durably whether the node is drained. `host_action::server` is empty for this action.
 struct store_drained {
   bool is_drained{true};
 };
 
-/// Stores durably to which grid the node belongs. This action has no server.
+/// Stores durably to which grid the node belongs. `host_action::server` is empty for this action.
 struct store_grid {
   bytes content;  ///< an encoded `known_grid`
 };
 
-/// Stores durably which servers may start without a replica. If the write fails, none may. This action has no server.
+/// Stores durably the plans of the servers that may start without a replica. If the write fails, no server may start
+/// that way. `host_action::server` is empty for this action.
 struct store_plans {
   bytes content;  ///< encoded `stored_plans`
 };
 
-/// Stores durably which certificates are revoked. This action has no server.
+/// Stores durably which certificates are revoked. `host_action::server` is empty for this action.
 struct store_revocations {
   bytes content;  ///< see `trust::encode_revocations`
 };
@@ -71,27 +72,29 @@ struct check_spawn {
 };
 
 enum class signal_scope : std::uint8_t {
-  server,   ///< the server's process, if it has one; but SIGKILL goes to all
-  helpers,  ///< the leftovers, except a start script that still runs and what it has started lately
+  server,  ///< only the server's main process, if any; SIGKILL still goes to all its processes
+  /// The processes that outlive the server's main process, except a running start script and its recently started
+  /// children.
+  helpers,
   all,
 };
 
-/// Fails with `invalid_argument` for an unknown signal.
+/// Sends a signal to a server's processes. Fails with `invalid_argument` for an unknown signal.
 struct signal_process {
   std::string signal;  ///< "SIGTERM", "TERM" or "15"
   signal_scope scope{signal_scope::server};
   bool asks_to_end{false};  ///< the signal is a request to exit; SIGTERM and SIGKILL always count as one
 };
 
-/// One of the server's processes registers this proxy.
+/// Tells the host that one of the server's processes has registered `proxy`.
 struct note_registration {
   catalog::encoded_proxy proxy;
-  /// The server needs no further registration to be active, so that process becomes the server's process. Until then a
-  /// start script may run other Ice programs first.
+  /// Set if this registration makes the server active. The host then treats the registering process as the server's
+  /// main process. Earlier registrations may come from other Ice programs that a start script runs first.
   bool is_last{false};
 };
 
-/// The host answers each action with one `action_done`.
+/// A request from the node to the host. The host answers each action with one `action_done`.
 struct host_action {
   std::string server;
   std::uint64_t ticket{0};
@@ -102,7 +105,7 @@ struct host_action {
 
 /// The ports and the output position with which the host has started a server's process.
 struct start_facts {
-  std::uint16_t port{0};          ///< 0 unless the host has chosen one
+  std::uint16_t port{0};          ///< the port that the host has chosen for the process, or 0
   std::uint64_t error_offset{0};  ///< where the output of this process begins in its journal or standard error
   named_ports more_ports{};
 
@@ -114,21 +117,22 @@ struct action_done {
   std::uint64_t ticket{0};
   std::optional<error> failure{};
   std::int32_t pid{0};    ///< the server's process after `spawn_process` and `note_registration`
-  start_facts start{};    ///< after `spawn_process`
+  start_facts start{};    ///< set only in the result of `spawn_process`
   std::string warning{};  ///< after `spawn_process`: a likely mistake in the environment file
 };
 
-/// The host reports a process's end only after the `action_done` for its start.
+/// Reports that the server's process has exited. It always comes after the `action_done` for the start of that process.
 struct process_ended {
   std::string server;
   bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
   std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
   bool has_exited_with_0{false};
-  /// If true, a second report follows when the leftovers have exited. That report may have a more exact cause.
+  /// Other processes of the server are still running. A second report follows when they have exited, and may give a
+  /// more exact cause.
   bool has_leftovers{false};
 };
 
-/// The server's process has ended, and the server goes on in another of its processes.
+/// Reports that the server's main process has exited, and that another of its processes, `pid`, has taken its place.
 struct process_replaced {
   std::string server;
   std::int32_t pid{0};
@@ -137,19 +141,21 @@ struct process_replaced {
 /// The state that the next node process needs to adopt a running server. It need not survive a reboot.
 struct adoption_record {
   std::string server;
-  bytes content;  ///< an encoded `running_server`; empty if the successor must stop what it finds
+  /// An encoded `running_server`. Empty if the next node process must stop the server instead of adopting it.
+  bytes content;
 };
 
 /// A server's directory, as the node finds it when the node starts.
 struct found_server {
   std::string id;
   bool is_enabled{true};
-  /// The server's process, if it has survived a restart of the node; otherwise 0. The host also reports its end.
+  /// The server's process, if it has survived a restart of the node; otherwise 0. The host later reports its exit, as
+  /// for any other process.
   std::int32_t pid{0};
   /// How long the process `pid` may take to stop. The value comes from the plan with which that process was started.
   std::int32_t deactivation_timeout_s{0};
   bytes adoption{};     ///< the last `adoption_record::content`; empty if `pid` is only a leftover
-  start_facts start{};  ///< of the last process
+  start_facts start{};  ///< the ports and output position of the server's last process
 };
 
 }  // namespace muster::grid_node

@@ -10,9 +10,11 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
   auto kept = message.is_complete ? grid.noted_servers() : std::set<std::string>{};
   for (const auto& [id, plan] : own) kept.insert(id);
   std::erase_if(kept, [&](const std::string& id) {
-    // A new database that was not restored cannot hold an old version: an operator has deployed all of its servers.
+    // Accept the new grid's plan for a server from the former grid. Unless the new database was restored from a backup,
+    // an operator has deployed that plan, so it is not an old version.
     if (grid.is_inherited(id) && application_of.contains(id) && !source.is_restored) return true;
-    // A master may drop a server that need not run, but it may not replace it with an older version.
+    // Decide whether the server needs protection. A master that is not stale may drop a server that does not have to
+    // run, but must not replace any server with an older version.
     const bool matters =
         source.is_outdated || application_of.contains(id) || (own.contains(id) && own.at(id).should_run);
     return !matters || grid.is_known_to(source, id);
@@ -25,7 +27,8 @@ std::set<std::string> keep_newer_servers(node_protocol::assignment& message, con
     const auto found = own.find(plan.id);
     const bool is_own = found != own.end() && *found->second.configured == configure(plan, node_settings);
     if (!is_own && !(message.is_complete && grid.is_last_plan(plan))) continue;
-    // A kept plan does not count as unchanged, because it is unknown with which change the source received it.
+    // The source has the same plan, so the server needs no protection. If it was protected until now, treat it as
+    // changed, because the node does not know at which serial the source got the plan.
     if (kept.erase(plan.id) == 0) unchanged.insert(plan.id);
   }
   std::erase_if(message.servers, [&](const descriptor::server_plan& plan) {

@@ -15,7 +15,7 @@ void set_drained(context& shared, const node_protocol::drain_node& command) {
   shared.effects.events.push_back(event{severity::info, command.is_drained ? "node_drained" : "node_resumed"});
 }
 
-/// The assigned servers and the stored plans.
+/// Collects the plans of the assigned servers, and adds the stored plans of any other servers.
 std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store& stored,
                                           const configuration& node_settings) {
   constexpr auto always = descriptor::activation_mode::always;
@@ -31,7 +31,8 @@ std::map<std::string, own_plan> own_plans(const auto& servers, const plan_store&
   return out;
 }
 
-/// A plan with the default paths of a server's output, including the journal of a program without Ice.
+/// Builds a placeholder plan that only names a server's default output files, including the journal of a non-Ice
+/// program. It is used to read the output of a removed server.
 shared_plan plan_of_output(const std::string& server, const configuration& node_settings) {
   descriptor::server_plan plan{.id = server};
   plan.communicators.emplace_back().properties.push_back({"Muster.Ice", "0"});
@@ -405,7 +406,7 @@ ready node::poll_ready(instant now) {
   return std::exchange(shared_.effects, {});
 }
 
-/// Answers an assignment once all its servers have carried it out. The answer lists the servers that have failed to.
+/// Acknowledges each assignment once all its servers have applied it or failed. The acknowledgement lists the failures.
 void node::settle_assignments() {
   for (auto& assignment : assignments_) {
     for (const auto& id : dirty_servers_) {

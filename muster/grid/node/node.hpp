@@ -72,11 +72,11 @@ class node {
   [[nodiscard]] ready poll_ready(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
 
-  /// The node has carried out its first `assignment`, the message in which a replica lists the servers to run.
+  /// Whether the node has carried out its first `assignment`, the message in which a replica lists the servers to run.
   [[nodiscard]] bool has_applied_assignment() const noexcept { return has_applied_assignment_; }
-  /// The node's process may end once the driver has performed the last effects.
+  /// Whether the node has stopped. If so, the process may exit once the driver has performed the last effects.
   [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
-  /// Empty unless an error makes the node stop by itself.
+  /// The error that made the node stop by itself; empty if there is none.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// All servers, as the last `poll_ready` has reported them.
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
@@ -105,9 +105,9 @@ class node {
   struct unfinished_assignment {
     link_id link;
     node_protocol::applied answer;
-    std::set<std::string> unsettled_servers;  ///< still carrying out the assignment
+    std::set<std::string> unsettled_servers;  ///< the servers that have not applied the assignment yet
     bool is_complete{false};
-    std::set<std::string> live_servers;  ///< see `update_notice`
+    std::set<std::string> live_servers;  ///< servers that get changed properties without a restart
     std::set<std::string> reviewed_servers;
   };
 

@@ -26,14 +26,16 @@ struct options {
   bool traces_servers{false};             ///< log each change of a server's state
   bool traces_adapters{false};            ///< log each registration of an adapter
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
-  bool is_drained{false};                 ///< as `store_drained` has last stored it
+  bool is_drained{false};                 ///< the value that the `store_drained` action last wrote to disk
   bool is_agent{false};                   ///< an agent shares the node's sessions; see `ready::for_agent`
-  bool runs_programs{true};               ///< only for reports; the driver enforces it
-  /// As `store_grid` has last stored it. Nothing if the node is new, or if the operator has sent it to another grid.
+  /// Whether this node may run programs. The node only reports this setting; the driver enforces it.
+  bool runs_programs{true};
+  /// The grid to which the node belongs, as last stored on disk. Nullopt if the node is new, or if the operator has
+  /// pointed it at another grid.
   std::optional<node_protocol::known_grid> grid{};
-  std::vector<std::string> locator_addresses{};         ///< see `known_grid::configured`
-  bool starts_without_replica{false};                   ///< see `plan_store`
-  std::vector<descriptor::server_plan> stored_plans{};  ///< as `store_plans` has last stored them for `grid`
+  std::vector<std::string> locator_addresses{};  ///< the configured locator addresses (`known_grid::configured`)
+  bool starts_without_replica{false};            ///< start servers from their stored plans if no replica is reachable
+  std::vector<descriptor::server_plan> stored_plans{};  ///< the plans that were last stored on disk for `grid`
   /// The revocations that `store_revocations` last stored. Nullopt unless the grid's certificates have roles, because
   /// only a role proves that the sender of a revocation is a replica.
   std::optional<trust::revocations> revoked{};

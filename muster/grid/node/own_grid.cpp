@@ -10,7 +10,8 @@ namespace muster::grid_node {
 namespace {
 
 constexpr std::size_t known_replicas_max = 128;
-/// The `server_history::changed_at` of an inherited server, which no change of this database has deployed.
+/// A sentinel for `server_history::changed_at`. It marks a server that was inherited from a former grid, and so has no
+/// serial in this database.
 constexpr auto inherited_serial = std::numeric_limits<std::uint64_t>::max();
 
 bool has_all_hosts_of(const catalog::encoded_proxy& whole, const catalog::encoded_proxy& part) {
@@ -21,7 +22,8 @@ bool has_all_hosts_of(const catalog::encoded_proxy& whole, const catalog::encode
          });
 }
 
-/// One common address is not enough, because all machines with Docker have 172.17.0.1.
+/// Whether one proxy has all the hosts of the other. One shared address is not enough, because every machine with
+/// Docker has 172.17.0.1.
 bool are_on_one_machine(const catalog::encoded_proxy& left, const catalog::encoded_proxy& right) {
   return has_all_hosts_of(left, right) || has_all_hosts_of(right, left);
 }
@@ -258,7 +260,8 @@ std::vector<std::string> own_grid::replicas_not_replaced(const std::string& stra
   std::vector<std::string> out;
   for (const auto& known : current_->replicas) {
     const auto& name = known.address.name;
-    // The only configured address may be a name that now leads to a new machine.
+    // If only one address is configured, a matching replica name is enough to count as replaced. That address may be a
+    // DNS name that now resolves to a new machine.
     if (name == stranger && current_->configured.size() == 1) continue;
     const auto found = replaced_.find(name);
     if (found == replaced_.end() || found->second != other_database) out.push_back(name);

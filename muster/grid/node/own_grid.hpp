@@ -16,12 +16,16 @@ namespace muster::grid_node {
 
 /// How far the node trusts an assignment from its *source*, the replica that assigns its servers.
 struct authority {
-  bool is_outdated{false};  ///< the source is stale and may still catch up, so it has nothing new for the node
+  /// The source is stale, but may still catch up. Until then it has no changes that are new to the node.
+  bool is_outdated{false};
   /// The source lacks the changes after this serial, and no operator has discarded them.
   std::uint64_t known_up_to{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t seen_up_to{0};  ///< the last serial that the node had seen before this assignment
-  bool overrules{false};        ///< an operator has discarded all that the source lacks, even `server_history::kept`
-  bool is_restored{false};      ///< its database comes from a backup, so its plans may be older than the node's
+  /// An operator has discarded the changes that the source lacks, so its assignment applies even to the servers in
+  /// `server_history::kept`.
+  bool overrules{false};
+  /// The source's database was restored from a backup, so its plans may be older than the node's.
+  bool is_restored{false};
 };
 
 /// Remembers on disk to which grid this machine belongs: the database's id, its replicas, and the history that the
@@ -30,18 +34,20 @@ class own_grid {
  public:
   explicit own_grid(context& shared);
 
-  /// Nothing until the node has met its first replica.
+  /// The id of the grid's database. Nullopt until the node has connected to its first replica.
   [[nodiscard]] std::optional<uuid> database() const;
-  /// Forgets the former grid, and the servers that it has deployed.
+  /// Joins the grid of `new_database`. Forgets the former grid, and the servers that it deployed.
   void join(const uuid& new_database);
-  /// Like `join`, but the node keeps the former grid's servers. They are *inherited* until a source names them.
+  /// Like `join`, but the node keeps the former grid's servers. They count as *inherited* until an assignment from the
+  /// new grid mentions them.
   void join_with_servers(const uuid& new_database);
   [[nodiscard]] bool is_inherited(const std::string& server) const;
-  /// Replaces the known replicas with the master's list, so that a forgotten replica no longer counts. A master may
-  /// never have met some replica. So a missing replica is dropped only if the master listed it earlier in this `term`.
+  /// Replaces the known replicas with the master's list, so that replicas that an operator has removed disappear. The
+  /// list also omits replicas that this master has never met, so an unlisted replica is dropped only if the master
+  /// listed it earlier in this `term`.
   void set_replicas(std::vector<node_protocol::member> all, std::uint64_t term);
   void add_replicas(const std::vector<node_protocol::replica_address>& active);
-  /// The machine must have a grid.
+  /// The known replicas. Call it only after the machine has joined a grid.
   [[nodiscard]] const std::vector<node_protocol::member>& replicas() const { return current_->replicas; }
   [[nodiscard]] std::size_t replica_count() const noexcept { return current_ ? current_->replicas.size() : 0; }
 
@@ -54,7 +60,7 @@ class own_grid {
   [[nodiscard]] replication::comparison compare_with(const node_protocol::replica_status& replica) const;
 
   [[nodiscard]] bool is_known_to(const authority& source, const std::string& server) const;
-  /// Whether the last assignment is known not to have this server.
+  /// Whether the last recorded assignment lacks this server. False if no assignment is recorded.
   [[nodiscard]] bool has_dropped(const std::string& server) const;
   /// Records at which serial each server of the assignment last changed. `unchanged` are the servers whose plans the
   /// node already had. `kept` maps the servers for which the node keeps its own plan to their applications.
@@ -73,7 +79,7 @@ class own_grid {
   [[nodiscard]] node_protocol::missing_changes missing_changes(const replication::comparison& found,
                                                                bool is_outdated) const;
 
-  /// The names of the grid's replicas other than `name` and the active ones in its `status`.
+  /// The names of the grid's known replicas, except the replica `name` and those that its `status` lists as active.
   [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,
                                                              const node_protocol::replica_status& status) const;
 
@@ -94,7 +100,8 @@ class own_grid {
  private:
   context& shared_;
   std::optional<node_protocol::known_grid> current_;
-  std::map<std::string, uuid> replaced_;  ///< by name: the other database that has answered in a replica's place
+  /// Maps a replica's name to the foreign database that now answers at that replica's address.
+  std::map<std::string, uuid> replaced_;
   file_keeper file_;
   std::uint64_t stored_serial_{0};
 };

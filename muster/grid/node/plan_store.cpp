@@ -14,7 +14,8 @@ bool may_start_alone(const descriptor::server_plan& plan, const configuration& n
   using enum descriptor::activation_mode;
   if (descriptor::properties_of(plan)("Muster.StartsWithoutReplica") == "0") return false;
   if (plan.adapters.empty() && !plan.registers_process) return plan.activation == always;
-  // Without the local locator, the server would try to register with a replica, and crash.
+  // An Ice server needs the local locator to start without a replica. Otherwise it would try to register with a
+  // replica, and crash.
   return (plan.activation == always || plan.activation == on_demand) && uses_local_locator(plan, node_settings);
 }
 
@@ -49,7 +50,7 @@ void plan_store::note(const node_protocol::assignment& message, const std::set<s
       has_changed |= plans_.erase(plan.id) != 0;
     }
   }
-  // After an import, the same plans belong to another database.
+  // Also rewrite the file if only the database id has changed, which happens after an import.
   const auto& database = message.log_position.database;
   if (std::exchange(database_, database) != database || (message.is_complete ? plans_ != before : has_changed)) {
     file_.note_change();

@@ -8,11 +8,12 @@
 namespace muster::grid_node {
 namespace {
 
-/// How long leftovers may take to end by themselves. A helper may have to write the server's last output, and a start
-/// script may clean up.
+/// How long a server's remaining processes get to exit by themselves after the main process has exited. A helper may
+/// have to write the server's last output, and a start script may clean up.
 constexpr duration helper_grace = std::chrono::milliseconds{200};
 constexpr duration script_grace = std::chrono::seconds{5};
-/// A server that has exited unexpectedly should restart soon, so its leftovers get less time.
+/// Shorter grace periods for the remaining processes of a server that exited unexpectedly, because it should restart
+/// soon.
 constexpr duration script_grace_after_death = std::chrono::seconds{2};
 constexpr duration kill_delay_after_death = std::chrono::seconds{4};
 /// How long a non-Ice program keeps serving after it leaves service discovery. Its callers might not retry on another
@@ -101,7 +102,7 @@ void process_run::handle(const call_done& done, const shared_plan& desired) {
   }
 }
 
-// --- The stop ---
+// --- Stopping ---
 
 void process_run::stop(bool is_listed) {
   const bool has_callers = is_listed && is_active() && checks.failure.empty();

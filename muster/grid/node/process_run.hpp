@@ -14,7 +14,8 @@ namespace muster::grid_node {
 
 using node_protocol::server_state;
 
-/// A server that registers nothing is active at once. If it fails within this time, it has still failed to start.
+/// A server that fails within this time after its start counts as having failed to start, even if it was already
+/// active. (A server that has nothing to register is active immediately.)
 inline constexpr duration server_start_period = std::chrono::seconds{1};
 
 /// One run of a server: from the start or adoption of its process until that process and its leftovers (host.hpp) have
@@ -35,7 +36,7 @@ struct process_run {
   struct registrations {
     catalog::encoded_proxy process{};  ///< the *process object* (`Ice::Process`); null until it registers
     adapter_map adapters{};
-    std::set<std::string> ever_seen{};  ///< also has the adapters that have been deregistered
+    std::set<std::string> ever_seen{};  ///< the ids of all adapters registered so far, even if deregistered since
     bool is_identified{false};          ///< the host has been told to make the registering process the server's process
     bool may_lack_one{false};           ///< the process was adopted while starting, so a registration may be lost
     std::optional<held_registration> held{};
@@ -45,7 +46,7 @@ struct process_run {
   };
 
   struct property_delivery {
-    std::set<std::uint64_t> tickets{};  ///< of the unanswered `set_properties` calls
+    std::set<std::uint64_t> tickets{};  ///< identify the unanswered `set_properties` calls
     properties_by_facet unconfirmed{};
     std::string failure{};
     bool repeats{false};
@@ -54,8 +55,8 @@ struct process_run {
   /// The state of the process's health checks, which `server_health` runs.
   struct check_results {
     instant due_at{};
-    std::set<std::uint64_t> tickets{};          ///< the calls of the check that is running
-    std::optional<std::string> call_failure{};  ///< the error of one of those calls
+    std::set<std::uint64_t> tickets{};          ///< identify the pending calls of the running check
+    std::optional<std::string> call_failure{};  ///< set if a call of the running check has failed
     std::uint32_t failure_count{0};             ///< consecutive failed checks
     std::string failure{};                      ///< see `server_condition::check_failure`
     bool has_passed{false};
@@ -63,7 +64,7 @@ struct process_run {
     std::optional<instant> unchecked_since{};  ///< since when the node has been unable to run the check
   };
 
-  /// The server's process has ended, and its leftovers have not.
+  /// The state after the server's main process has exited, while its other processes are still running.
   struct process_end {
     bool was_expected{false};
     instant time{};
@@ -82,16 +83,18 @@ struct process_run {
   [[nodiscard]] duration uptime() const noexcept { return (end ? end->time : effects.now()) - start_time; }
   [[nodiscard]] instant next_deadline() const noexcept;
 
-  /// Whether the process has registered all that an active server needs, if `incoming` (may be null) is counted too.
+  /// Whether the process has made all the registrations that the server needs to become active. `incoming`, if not
+  /// null, counts as already made.
   [[nodiscard]] bool has_all_registrations(const registration* incoming) const;
-  /// Tells the host of the registration. Returns true if the registration is held, and answered later.
+  /// Reports the registration to the host, which identifies the process that sent it. Returns true if the answer to
+  /// `requester` is deferred until the host has done so.
   [[nodiscard]] bool hold_until_identified(const registration& command, const caller& requester);
 
   [[nodiscard]] bool lacks_properties_of(const shared_plan& desired) const noexcept {
     return is_running() && !is_outdated && (running_plan != desired || delivery.repeats);
   }
   void deliver_properties(const shared_plan& desired);
-  /// See `server::delivery_failure`.
+  /// Why the process has not received its changed properties; see `server::delivery_failure`.
   [[nodiscard]] std::string delivery_failure(const shared_plan& desired, bool is_strict) const;
   /// Handles the result of a property delivery or of the shutdown request. Ignores other calls.
   void handle(const call_done& done, const shared_plan& desired);
@@ -122,7 +125,7 @@ struct process_run {
 
   bool is_outdated{false};  ///< the process must stop: the plan has changed, or its data is to be erased
   /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
-  /// This is only a guess, so the node still asks the process to end when it needs the server to stop.
+  /// This is only a guess, so the node still asks the process to exit when it needs the server to stop.
   bool is_stopping_itself{false};
   duration deactivation_timeout;
   instant ask_to_end_at{instant_never};  ///< when to send the stop signal, if that is delayed

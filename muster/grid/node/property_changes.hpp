@@ -15,7 +15,8 @@ using properties_by_facet = std::map<std::string, std::map<std::string, std::str
 [[nodiscard]] properties_by_facet property_changes(const descriptor::server_plan& before,
                                                    const descriptor::server_plan& after);
 
-/// The hash is stored in a `running_server`, so the algorithm must not change.
+/// Hashes all properties of the plan. The hash is stored on disk in a `running_server`, so the algorithm must not
+/// change.
 [[nodiscard]] std::uint64_t hash_of_properties(const descriptor::server_plan& plan);
 
 }  // namespace muster::grid_node

@@ -47,9 +47,10 @@ struct ping_adapter {
 /// Runs a check whose protocol is not Ice.
 struct check_port {
   descriptor::health_check check;
-  /// The process is still starting. If it passes now, the result is the text of a `check_warning`.
+  /// Set while the process is starting. If the check passes, `call_done::text` then holds any `check_warning` text.
   bool wants_warning{false};
-  /// Set if the check's port is that of a service. An empty address stands for the machine's.
+  /// The address that service discovery lists, if the checked port belongs to a service. An empty string means the
+  /// machine's address.
   std::optional<std::string> listed_address{};
   bool must_listen_there{false};  ///< if false, not listening on `listed_address` causes only a warning
   node_protocol::chosen_port listed_ports{};
@@ -58,10 +59,10 @@ struct check_port {
 /// Reads the last lines of the server's error output.
 struct read_error_output {
   shared_plan plan;
-  std::uint64_t not_before{0};  ///< `start_facts::error_offset`
+  std::uint64_t not_before{0};  ///< ignore output before this position (`start_facts::error_offset`)
 };
 
-/// The driver answers each call with one `call_done`, within a bounded time.
+/// A call that the driver makes for a server. The driver answers each call with one `call_done`, within a bounded time.
 struct remote_call {
   std::string server;
   std::uint64_t ticket{0};
@@ -96,11 +97,11 @@ struct new_link {
   catalog::encoded_proxy replica;
 };
 
-/// The kind of locator that has named a replica.
+/// How the node found the locator that reported a replica.
 enum class found_by : std::uint8_t {
-  configuration,  ///< at an endpoint of Ice.Default.Locator, or in this process
-  discovery,      ///< IceLocatorDiscovery
-  hearsay,        ///< at an endpoint that another locator has named
+  configuration,  ///< the locator is listed in Ice.Default.Locator, or runs in this process
+  discovery,      ///< the locator answered IceLocatorDiscovery
+  hearsay,        ///< another locator reported this locator's endpoint
 };
 
 struct outgoing {
@@ -127,18 +128,20 @@ struct ready {
   /// If true, the driver asks the locators for the registry's replicas, and passes each replica to
   /// `node::handle_replica_found`.
   bool wants_search{false};
-  /// With `wants_search`: the internal endpoints, as text, of the replicas with which the node has sessions. The driver
-  /// may trust the locators of these replicas to name further locators.
+  /// Set together with `wants_search`: the internal endpoints, as text, of the replicas with which the node has
+  /// sessions. The driver may trust the locators of these replicas when they report other locators.
   std::set<std::string> connected_replicas;
-  /// With `wants_search`, while the master responds: all replicas of the grid. An operator has removed any other
-  /// replica, so the driver forgets its learned locator before the search.
+  /// All replicas of the grid. Set together with `wants_search`, but only while the master responds. A replica that is
+  /// not listed was removed by an operator, so the driver forgets that replica's locator before it searches.
   std::vector<node_protocol::member> members;
-  /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
+  /// The internal endpoints of replicas of another database. The driver forgets any locator that it has learned of and
+  /// that reported one of them.
   std::set<std::string> strangers;
   std::vector<node_protocol::reply> local_replies;            ///< see `node::handle_local_request`
-  std::vector<catalog::encoded_proxy> own_objects;            ///< see `server_notice`
-  std::vector<node_protocol::server_status> changed_servers;  ///< only with `options::is_agent`
-  /// Only with `options::is_agent`. The driver sends the agent's own messages without the core.
+  std::vector<catalog::encoded_proxy> own_objects;            ///< the well-known objects of this node's servers
+  std::vector<node_protocol::server_status> changed_servers;  ///< filled only if `options::is_agent` is set
+  /// Session events for the agent; filled only if `options::is_agent` is set. The agent's outgoing messages do not pass
+  /// through `node`: the driver sends them directly.
   std::vector<node_protocol::session_event> for_agent;
   std::optional<bool> is_drained;  ///< set when an operator has drained or resumed the node
 };

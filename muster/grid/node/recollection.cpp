@@ -9,8 +9,8 @@ namespace muster::grid_node {
 
 namespace {
 
-/// Whether the operator has pointed the node at another grid: no address of `configured` was configured before, or is
-/// that of a replica of `grid`.
+/// Whether the operator has pointed the node at another grid. That is the case if all `configured` addresses are new:
+/// none was configured before, and none belongs to a known replica of `grid`.
 bool names_another_grid(const std::vector<std::string>& configured, const node_protocol::known_grid& grid) {
   auto known = grid.configured;
   for (const auto& replica : grid.replicas) {

@@ -12,11 +12,12 @@ namespace muster::grid_node {
 
 /// The state that a starting node recovers from its files.
 struct recollection {
-  /// Nothing if the node is new, if the file is damaged, or if the operator has pointed the node at another grid.
+  /// The grid to which the node belongs. Nullopt if the node is new, if the file is corrupt, or if the operator has
+  /// pointed the node at another grid.
   std::optional<node_protocol::known_grid> grid{};
-  std::vector<descriptor::server_plan> plans{};  ///< only those of `grid`
+  std::vector<descriptor::server_plan> plans{};  ///< empty unless the stored plans belong to `grid`
   bool leaves_grid{false};                       ///< the driver must delete the grid's file
-  trust::revocations revoked{};                  ///< the driver fills it in
+  trust::revocations revoked{};                  ///< set by the driver, not by `recall`
   std::vector<event> events{};
 };
 

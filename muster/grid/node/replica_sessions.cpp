@@ -28,14 +28,15 @@ constexpr duration master_wait_timeout = std::chrono::milliseconds{500};
 constexpr duration no_session_warning_delay = std::chrono::seconds{2};
 constexpr std::size_t replicas_max = 1024;
 
-/// The number of the replica's last term, ignoring terms that a restored or cloned copy began without force.
+/// The number of the replica's last term. Ignores terms that a restored or cloned database began without `--force`.
 std::uint64_t chosen_term_of(const node_protocol::replica_status& replica) {
   const auto found = std::find_if_not(replica.terms.rbegin(), replica.terms.rend(),
                                       [](const node_protocol::term_start& one) { return one.is_begun_by_copy; });
   return found == replica.terms.rend() ? replica.log_position.term : found->number;
 }
 
-/// Whether the replica is, or follows, a master that an operator has forced. A database's first term does not count.
+/// Whether an operator forced the promotion of this replica, or of the master that it follows. A database's first term
+/// never counts as forced.
 bool has_forced_master(const node_protocol::replica_status& replica) {
   if (replica.terms.empty() || (!replica.is_master && replica.replicas.size() < 2)) return false;
   const replication::term last{replica.terms.back().number, replica.terms.back().id};
@@ -71,9 +72,9 @@ void replica_sessions::handle_traffic(link_id link) {
   auto& peer = replica_of(link);
   if (!peer.is_open) return;
   peer.deadline = peer.session_timeout == duration{} ? instant_never : shared_.now + peer.session_timeout;
-  note_silence(peer);  // this process may have been paused
+  note_silence(peer);  // the silence deadline may have passed while this process was paused
   if (std::exchange(peer.is_silent, false)) shared_.tell_agent({session_kind::responsive, link});
-  // Older replicas may ping less often.
+  // Do not watch older replicas for silence, because they may ping less often.
   if (peer.version >= node_protocol::version_with_agents) {
     peer.silent_at = shared_.now + node_protocol::replica_silence_max;
   }
@@ -172,8 +173,8 @@ std::optional<authority> replica_sessions::accept(link_id link, const node_proto
   authority granted{.is_outdated = is_outdated(peer), .seen_up_to = grid_.history().serial};
   granted.is_restored = std::ranges::any_of(peer.status.terms, &node_protocol::term_start::is_begun_by_copy);
   const bool has_history = !grid_.history().terms.empty();  // false if the node has just joined this database
-  // The unreplicated changes of a restored copy do not count as a shortfall. Even so, a second restore must not stop
-  // the programs that those changes deployed.
+  // `compare_with` reports no shortfall if only the unreplicated changes of a restored database are missing. Count them
+  // as missing here, so that a second restore does not stop the programs that those changes deployed.
   const bool lacks_changes = found.shortfall == shortfall::none
                                  ? granted.is_restored && found.fork.value() < granted.seen_up_to
                                  : found.shortfall != shortfall::given_up;
@@ -290,16 +291,16 @@ void replica_sessions::search_if_due() {
                                                   "Ice.Default.Locator or --join, and that a replica is running"));
 }
 
-// --- The node's grid, and strangers ---
+// --- The node's grid, and replicas of other grids ---
 
 bool replica_sessions::is_stranger(const node_protocol::replica_status& status) const {
   const auto database = grid_.database();
   return database && status.log_position.database != *database;
 }
 
-/// Operators start afresh by emptying all replicas, and then the node should follow. But one emptied replica must not
-/// take the node away from the others, even while they are down. The node follows only a replica to which its
-/// configuration leads, because any grid may answer at another address.
+/// The node moves to the new grid only if all its replicas were replaced, as when an operator wipes them to start over.
+/// A single wiped replica must not take the node away from the others, even while they are down. The new replica must
+/// also come from the node's configured locator, because any grid may answer at other addresses.
 bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welcome& message) {
   const auto& database = message.status.log_position.database;
   grid_.note_stranger(message.status);
@@ -332,7 +333,7 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
   return false;
 }
 
-std::vector<std::string> replica_sessions::keepers_beside(const replica& peer) const {
+std::vector<std::string> replica_sessions::replicas_that_may_be_ahead_of(const replica& peer) const {
   auto keepers = grid_.replicas_apart_from(peer.name, peer.status);
   // A copy has the same name as its original, so the list above omits the original.
   const auto* source = source_ && source_ != peer.link ? find(*source_) : nullptr;
@@ -345,7 +346,7 @@ bool replica_sessions::dismiss_if_outdated_copy(replica& peer) {
   const bool has_gone_back = found.relation == replication::relation::behind && peer.status.is_master &&
                              !peer.is_open && found.fork.value() < peer.serial_due;
   if (found.shortfall != shortfall::by_copy && !has_gone_back) return false;
-  const auto keepers = keepers_beside(peer);
+  const auto keepers = replicas_that_may_be_ahead_of(peer);
   if (keepers.empty()) return false;
   complain_about(peer, fmt::format("node '{0}' stays with replica '{1}', because '{2}' runs on a restored or cloned "
                                    "database that lacks later changes; stop that copy, or give those changes up and "
@@ -393,16 +394,17 @@ bool replica_sessions::is_outdated(const replica& peer) const {
   const auto found = grid_.compare_with(peer.status);
   switch (found.shortfall) {
     case shortfall::none:
-      // A slave of an earlier term may have changes that the later term has given up.
+      // A slave of an earlier term is stale if it has changes that the later term has discarded.
       return !peer.status.is_master && found.relation == replication::relation::predecessor &&
              found.copy == replication::copy_side::neither && peer.status.log_position.serial > found.fork.value();
     case shortfall::lag:
-      // A replaced master stays stale, even if all replicas follow it again, or one of them has its successor's name.
+      // A deposed master stays stale, even if all replicas follow it again, or if one of its slaves has the same name
+      // as the master that replaced it.
       if (found.relation == replication::relation::predecessor) return true;
       [[fallthrough]];
     case shortfall::by_copy:
       // A master that lacks changes here was restored from a backup. Accept it only if no other replica is left.
-      return !peer.status.is_master || !keepers_beside(peer).empty();
+      return !peer.status.is_master || !replicas_that_may_be_ahead_of(peer).empty();
     case shortfall::by_promotion:
     case shortfall::given_up:
       // Accept a master, which may have been promoted without knowing the later terms. A slave is stale if it is left
@@ -442,7 +444,7 @@ void replica_sessions::complain_about_master(const replica& peer) {
     if (std::exchange(complains_about_master_, false)) complain(/*text=*/{});
   } else if (peer.status.is_master) {
     complains_about_master_ = true;
-    const auto keepers = keepers_beside(peer);
+    const auto keepers = replicas_that_may_be_ahead_of(peer);
     const auto keeper =
         keepers.empty() ? std::string{"the later master"} : fmt::format("replica '{}'", fmt::join(keepers, "', '"));
     complain_about(peer, fmt::format("node '{0}' stays with {1}, because '{2}' lacks changes that the node has seen; "
@@ -483,7 +485,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
              other.log_position.term > position.term;
     });
   }
-  // After a power cut, an outdated replica's plans are better than none; see `keep_newer_servers`.
+  // A stale master may become the source only before the node's first assignment. After a power cut, stale plans are
+  // better than none; see `keep_newer_servers`.
   if (peer.status.is_master && applied_position_ && peer.link != source_) return false;
   if (applied_position_ && grid_.compare_with(peer.status).shortfall == shortfall::by_copy) return false;
   if (applied_position_ && applied_position_->database == grid_.database()) {

@@ -35,13 +35,14 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::replica_status& message);
   void handle(link_id link, const node_protocol::member_list& message);
   void handle(link_id link, const node_protocol::ping& message);
-  /// Returns nothing unless the node must carry out this assignment. Otherwise records its log position.
+  /// Decides whether the node must apply this assignment. If so, records its log position and returns how far to trust
+  /// it. Otherwise returns nullopt.
   [[nodiscard]] std::optional<authority> accept(link_id link, const node_protocol::assignment& message);
   /// Whether the replica may make the node delete the data of removed servers. Only a master may, and only if its term
   /// is at least `latest_term_`: a later master might have deployed those servers again. `accept` is less strict. It
   /// also takes assignments from a master with an earlier term, such as one that was restored from a backup.
   [[nodiscard]] bool may_remove(link_id link) const;
-  /// The replica has sent `welcome`.
+  /// Whether the replica has sent `welcome` on this link.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
   [[nodiscard]] bool is_source(link_id link) const { return source_ == link; }
   /// The version of the protocol on an open link.
@@ -65,9 +66,9 @@ class replica_sessions {
   struct replica {
     catalog::encoded_proxy internal_proxy;
     backoff retry_backoff;
-    bool is_found{false};      ///< a search has found it since the last attempt to connect
-    bool is_just_lost{false};  ///< a session with it has ended since the last attempt to connect
-    bool is_named{false};      ///< the node's configuration has led to it since its last link closed
+    bool is_found{false};      ///< a search has found this replica since the last attempt to connect
+    bool is_just_lost{false};  ///< its session has ended since the last attempt to connect
+    bool is_named{false};      ///< a configured locator has reported this replica since its last link closed
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
@@ -90,21 +91,24 @@ class replica_sessions {
 
   [[nodiscard]] const replica* find(link_id link) const;
   [[nodiscard]] replica& replica_of(link_id link);
-  /// Null if the proxy has no endpoints, or if the node knows too many replicas.
+  /// Returns the entry for this replica, and creates it if needed. Null if the proxy has no endpoints, or if the node
+  /// knows too many replicas.
   replica* find_or_add(const catalog::encoded_proxy& internal_proxy);
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
   [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
   [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
-  /// Moves the node to the stranger's grid if that is allowed. Otherwise closes the link, and returns false.
+  /// Handles a replica of another grid: moves the node to that grid if this is allowed. Otherwise closes the link, and
+  /// returns false.
   [[nodiscard]] bool follow_stranger(replica& peer, const node_protocol::welcome& message);
   /// The other replicas that may have the changes that `peer` lacks. If there are none, `peer` is all that is left of
   /// the grid.
-  [[nodiscard]] std::vector<std::string> keepers_beside(const replica& peer) const;
+  [[nodiscard]] std::vector<std::string> replicas_that_may_be_ahead_of(const replica& peer) const;
   /// Closes the link to a restored or cloned copy that lacks changes, unless no other replica may have them. Returns
   /// whether it closed the link.
   bool dismiss_if_outdated_copy(replica& peer);
-  /// Whether the replica lacks changes that it, or another replica, may yet get.
+  /// Whether the replica is stale: it lacks changes that are not lost for good, because it may still catch up or
+  /// another replica may have them.
   [[nodiscard]] bool is_outdated(const replica& peer) const;
   [[nodiscard]] bool is_believed_master(const replica& peer) const {
     return peer.status.is_master && !is_outdated(peer);
@@ -142,7 +146,7 @@ class replica_sessions {
   bool awaits_complete_assignment_{false};
   bool was_source_outdated_{false};  ///< whether the source was stale at its last complete assignment
   std::optional<node_protocol::position> applied_position_;
-  std::uint64_t latest_term_{0};  ///< the highest `chosen_term_of` any source in the current database
+  std::uint64_t latest_term_{0};  ///< the highest term (see `chosen_term_of`) of any source in this database
   /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may
   /// lead to the master.
   std::optional<instant> master_wait_deadline_;

@@ -14,9 +14,9 @@ class revocation_store {
  public:
   explicit revocation_store(context& shared);
 
-  /// Returns the names whose certificates this message has revoked.
+  /// Merges a replica's revocations into the node's list. Returns the names whose certificates are newly revoked.
   [[nodiscard]] std::vector<std::string> take(link_id link, const node_protocol::revocation_list& message);
-  /// Call it after each batch of inputs.
+  /// Writes changed revocations to disk, and then answers the waiting replicas. Call it after each batch of inputs.
   void advance();
   /// Handles the result of a write. Returns false if `done` is for another action.
   bool handle(const action_done& done) { return file_.handle(done); }

@@ -21,7 +21,7 @@ constexpr duration successful_uptime = std::chrono::seconds{1};
 constexpr duration registration_delay_max = std::chrono::seconds{10};
 constexpr duration daemonising_time_max = std::chrono::seconds{5};
 
-/// An empty `service` stands for the data of the whole server.
+/// Whether the plan uses the data of this IceBox service. An empty `service` means the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
   return service.empty() || std::ranges::any_of(plan.communicators, [&](const auto& communicator) {
            return communicator.service == service;
@@ -57,7 +57,7 @@ void server::assign(shared_plan plan, bool is_live) {
     return;
   }
   desired_plan_ = std::move(plan);
-  forget_failures();  // The server's new settings may have removed their cause.
+  forget_failures();  // The new plan may have fixed the cause of the failures.
   configure_check();
   if (needs_new_process) require_new_process();
   if (desired_plan_) return;
@@ -180,7 +180,7 @@ void server::fail_install(const error& cause) {
   if (std::exchange(installed_.reported_failure, cause.message) != cause.message || !run_) {
     effects_.log(severity::error, "server_not_installed").with("message", cause.message);
   }
-  restart_at_ = shared_.now + restart_delay_max;  // retry later, so that the problem clears with its cause
+  restart_at_ = shared_.now + restart_delay_max;  // retry later, in case the cause has been fixed
   if (run_) return;
   fail_start({errc::unavailable, cause.message});
   delay_restart();
@@ -257,7 +257,7 @@ void server::forget_failures() {
   disabled_until_.reset();
   restart_at_.reset();
   restart_backoff_.reset();
-  health_.forgive_failures();
+  health_.reset_failure_count();
 }
 
 void server::disable_after_failure() {
@@ -375,7 +375,8 @@ void server::become_inactive() {
 
 instant server::next_deadline() const noexcept {
   const auto if_ahead = [&](instant time) { return time > shared_.now ? time : instant_never; };
-  // A proof waits for the end of the start period. Afterwards each check advances it.
+  // A pending `prove_server` needs a wake-up at the end of the start period. After that, each health check re-evaluates
+  // it.
   const auto proven_at =
       proof_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
   return std::min({run_ ? std::min(run_->next_deadline(), health_.next_deadline(*run_)) : instant_never,

@@ -30,16 +30,17 @@ class server {
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
   /// data stays. If only properties change and `is_live` is set, the process keeps running and gets the new values.
-  /// While the disk fails, an active process is not stopped for another plan, because it could not be replaced.
+  /// While the disk is failing, a plan that needs a restart is deferred, because the new process could not start.
   void assign(shared_plan plan, bool is_live = false);
-  /// Call it before `assign`, with the `hash_of_properties` of the plan as the replica sent it. Returns false if the
-  /// hash is unchanged. Any changed property then comes from the node's own configuration.
+  /// Records the `hash_of_properties` of the plan as the replica sent it. Call it before `assign`. Returns false if the
+  /// hash is unchanged, which means that any changed property comes from the node's own configuration.
   bool note_assigned_properties(std::uint64_t hash) noexcept {
     return std::exchange(assigned_properties_, hash) != hash;
   }
   /// Checks an assigned server again; see `update_notice::reviewed`.
   void review(bool is_live);
-  /// Unlike `enable_server`, this does not wait for the disk, so the server cannot start meanwhile.
+  /// Disables the server immediately. Unlike the `enable_server` command, it does not wait for the write to disk,
+  /// during which the server could start.
   void disable_at_once();
   /// Erases the data of an IceBox service. An empty name erases all data of the server.
   void remove_data(std::string service);
@@ -61,20 +62,21 @@ class server {
   void handle(const process_ended& ended);
   void handle(const process_replaced& replaced);
 
-  /// Call it after each input, and at `next_deadline`.
+  /// Takes the next step towards the desired state. Call it after each input, and at `next_deadline`.
   void advance();
-  /// Call it before the effects of `advance` are handed out.
+  /// Queues a new `adoption_record` if its content has changed. Call it before the effects of `advance` go to the
+  /// driver.
   void update_adoption_record();
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] node_protocol::server_status status() const;
-  /// Null unless the server is assigned to this node.
+  /// The desired plan. Null unless the server is assigned to this node.
   [[nodiscard]] const shared_plan& plan() const noexcept { return desired_plan_; }
   [[nodiscard]] bool is_assigned() const noexcept { return desired_plan_ != nullptr; }
   [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
     return is_assigned() && is_running() && find_adapter(id) != nullptr;
   }
-  /// The last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
+  /// Whether the last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] std::string install_failure() const;
   /// Why the running process lacks changed properties; empty if it has them. A server without a process object cannot
@@ -82,7 +84,7 @@ class server {
   [[nodiscard]] std::string delivery_failure(bool is_strict) const {
     return run_ ? run_->delivery_failure(desired_plan_, is_strict) : "";
   }
-  /// The server has no process, and no `host_action` (an operation on files or processes) is pending for it.
+  /// Whether the server has no process, and no `host_action` (an operation on files or processes) is pending for it.
   [[nodiscard]] bool is_idle() const noexcept;
 
  private:
@@ -90,7 +92,7 @@ class server {
 
   struct start_waiter {
     caller requester;
-    std::string adapter;  ///< empty: waits until the server is active
+    std::string adapter;  ///< the adapter to wait for; if empty, wait until the server is active
   };
 
   /// A request that is answered when its `host_action` is done. Each action and each remote call has a *ticket*, a
@@ -103,7 +105,7 @@ class server {
   /// The last installation that has begun.
   struct installation {
     shared_plan plan;
-    shared_plan mapped_plan;  ///< with the user replaced by its system account
+    shared_plan mapped_plan;  ///< `plan`, with the user replaced by its system account
     std::string failure;
     std::string reported_failure;  ///< unlike `failure`, it is not cleared when the next attempt begins
   };
@@ -157,7 +159,7 @@ class server {
   [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
   [[nodiscard]] bool starts_on_demand() const noexcept;
   [[nodiscard]] bool wants_start() const noexcept;
-  /// Call it only while there is a process.
+  /// Whether the current process must stop. Call it only while there is a process.
   [[nodiscard]] bool must_stop() const noexcept {
     return run_->is_outdated || shared_.is_stopping || !stop_waiters_.empty() ||
            shared_.now >= shared_.drained_at.value_or(instant_never);
@@ -173,22 +175,23 @@ class server {
   shared_plan held_plan_;  ///< a deferred plan; it applies when the disk works again or the process has exited
   std::uint64_t assigned_properties_{0};
   std::set<std::string> data_to_erase_;    ///< service names; an empty name means the whole server
-  bool is_disabled_{false};                ///< by an administrator
-  std::optional<instant> disabled_until_;  ///< after a failure
+  bool is_disabled_{false};                ///< an administrator has disabled the server
+  std::optional<instant> disabled_until_;  ///< set while the server is disabled because of a failure
   bool is_start_requested_{false};
   std::vector<start_waiter> start_waiters_;
   std::vector<caller> stop_waiters_;
   std::map<std::uint64_t, host_waiter> host_waiters_;  ///< by ticket
 
-  // The files.
+  // The state of the server's installation on disk.
   step step_{step::none};
   std::uint64_t step_ticket_{0};
   installation installed_;
   bytes adoption_record_;
 
-  // The processes.
-  std::optional<process_run> run_;             ///< empty while the server is inactive
-  process_run::adapter_map foreign_adapters_;  ///< registered by a process that was started by hand; empty during a run
+  // The state of the server's processes.
+  std::optional<process_run> run_;  ///< empty while the server is inactive
+  /// The adapters of a process that was started by hand. Empty while the node runs the server itself.
+  process_run::adapter_map foreign_adapters_;
   run_history history_;
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`

@@ -36,7 +36,8 @@ bool server::adopt(const found_server& directory) {
   check_activation();
   run.registered.is_identified = run.is_active();
   run.registered.may_lack_one = !run.is_active() && found->is_activating;
-  // The host must know that this process has registered. Otherwise a helper would take its place when it exits.
+  // Tell the host that this process has registered. Otherwise, when it exits, the host would treat one of its helper
+  // processes as the server's new main process.
   auto proxies = std::move(found->adapters);
   if (!found->process.is_null()) proxies.push_back({.proxy = found->process});
   for (const auto& entry : proxies) {
@@ -59,7 +60,8 @@ bytes server::describe_for_successor() const {
     out.undelivered.push_back({facet});
     for (const auto& [name, value] : values) out.undelivered.back().properties.push_back({name, value});
   }
-  // The last registration is held until the host has acted. So the record is complete before the server is active.
+  // Include the final registration, which is still waiting for the host. This way the record is complete before the
+  // server becomes active.
   auto proxies = run_->registered.adapters;
   const auto* held = run_->registered.held ? &run_->registered.held->command : nullptr;
   if (const auto* process = std::get_if<node_protocol::register_process>(held)) out.process = process->proxy;

@@ -130,7 +130,7 @@ void server::handle(const node_protocol::register_adapter& command, const caller
 result<void> server::set_adapter(const node_protocol::register_adapter& command) {
   const auto* adapter = find_adapter(command.adapter);
   if (adapter != nullptr && run_) run_->registered.ever_seen.insert(adapter->id);
-  if (run_ && (!is_running() || run_->is_outdated)) return {};  // Clients get no endpoints that are about to close.
+  if (run_ && (!is_running() || run_->is_outdated)) return {};  // Do not publish endpoints that are about to close.
   if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", effects_.id, command.adapter);
 
   if (command.proxy.is_null()) {
@@ -184,11 +184,12 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
 void server::handle(const node_protocol::register_process& command, const caller& requester) {
   if (!run_) return shared_.answer(requester, {});
   if (run_->hold_until_identified(command, requester)) return;
-  // An active server keeps its `Ice::Process` proxy, so that a rival cannot replace it.
+  // An active server keeps its `Ice::Process` proxy, so that a second process of the same server cannot replace it.
   if (auto& process = run_->registered.process; process.is_null() || (is_running() && !is_active())) {
     process = command.proxy;
-    // With Ice.Admin.DelayCreation, a server may serve a request and shut itself down before this registration takes
-    // effect. Its process object is closed by then, so a call to it would fail and lead to SIGTERM.
+    // Do not ask a server to exit if it is already stopping itself. With Ice.Admin.DelayCreation, a server may serve a
+    // request and shut itself down before this registration takes effect. Its process object is closed by then, so a
+    // call to it would fail and lead to SIGTERM.
     if (!is_running() && !run_->is_stopping_itself) run_->ask_to_end();
   }
   check_activation();

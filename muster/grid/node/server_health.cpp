@@ -9,7 +9,8 @@ namespace {
 using node_protocol::server_fault;
 
 constexpr std::uint32_t crashes_in_a_row = 3;
-/// The failure count is reset when a process has been active twice as long as the last one ran, within these bounds.
+/// Bounds for how long a process must stay active before the failure count is reset. Within them, that time is twice
+/// the uptime of the last failed process.
 constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
 /// How long a server keeps its last result while the node cannot run its check.
@@ -19,7 +20,7 @@ constexpr duration unchecked_time_max = std::chrono::minutes{1};
 
 void server_health::advance(process_run& run) {
   if (!run.is_active()) return;
-  if (effects_.now() >= *run.activation_time + probation_) forgive_failures();
+  if (effects_.now() >= *run.activation_time + probation_) reset_failure_count();
   if (check_ && run.checks.tickets.empty() && effects_.now() >= run.checks.due_at) begin_check(run);
 }
 
@@ -47,14 +48,14 @@ void server_health::describe(const std::optional<process_run>& run, node_protoco
 
 bool server_health::judge_end(const process_run& run, const process_ended& ended, bool must_stop) {
   if (must_stop) {
-    if (run.activation_time && ended.has_exited_with_0 && run.checks.failure.empty()) forgive_failures();
+    if (run.activation_time && ended.has_exited_with_0 && run.checks.failure.empty()) reset_failure_count();
     return false;
   }
   const bool runs_always = plan_ && plan_->activation == descriptor::activation_mode::always;
   const bool is_early =
-      !run.activation_time || has_never_woken(run) || (runs_always && run.uptime() < server_start_period);
+      !run.activation_time || is_unready_on_demand(run) || (runs_always && run.uptime() < server_start_period);
   if (ended.has_failed || (!run.end->was_expected && (is_early || !ended.has_exited_with_0))) return true;
-  forgive_failures();
+  reset_failure_count();
   return false;
 }
 
@@ -62,7 +63,7 @@ void server_health::record_failure(const process_run& run, std::string cause, st
                                    bool is_disabled) {
   probation_ = run.activation_time ? std::clamp(2 * run.uptime(), probation_min, probation_max) : duration{};
   ++failure_count_;
-  if (!run.activation_time || run.uptime() < server_start_period || (run.end && has_never_woken(run))) {
+  if (!run.activation_time || run.uptime() < server_start_period || (run.end && is_unready_on_demand(run))) {
     fault_ = server_fault::fails_to_start;
   } else if (failure_count_ >= crashes_in_a_row || is_disabled) {
     fault_ = server_fault::keeps_crashing;
@@ -80,7 +81,7 @@ void server_health::take_error_output(const call_done& done) {
   output_ticket_ = 0;
 }
 
-void server_health::forgive_failures() noexcept {
+void server_health::reset_failure_count() noexcept {
   failure_count_ = 0;
   fault_ = server_fault::none;
 }
@@ -126,10 +127,10 @@ void server_health::set_service(std::string name) {
 std::optional<duration> server_health::warm_up_pause(const process_run& run) const noexcept {
   // Check more often if only the check shows readiness (a non-Ice program), or if callers wait for an on-demand start.
   if (!is_warming_up(run) || (traits_.uses_ice && !traits_.wakes_by_name)) return std::nullopt;
-  constexpr duration resolvers_patience = std::chrono::seconds{5};
+  constexpr duration dns_client_timeout = std::chrono::seconds{5};
   constexpr duration pause_min = std::chrono::milliseconds{5};
   const duration age = effects_.now() - *run.activation_time;
-  if (traits_.wakes_by_name && age < resolvers_patience) return pause_min;
+  if (traits_.wakes_by_name && age < dns_client_timeout) return pause_min;
   return std::min(pause_min + age / 10, check_->interval);
 }
 
@@ -155,7 +156,7 @@ void server_health::begin_check(process_run& run) {
   const auto ping = [&](const catalog::encoded_proxy& proxy) {
     checks.tickets.insert(effects_.call_remote(ping_adapter{proxy, check_->timeout}));
   };
-  // Each adapter may have its own thread pool.
+  // Ping every adapter, because each may have its own thread pool, which can hang separately.
   for (const auto& [id, proxy] : run.registered.adapters) ping(proxy);
   if (!run.registered.process.is_null()) ping(run.registered.process);
   if (checks.tickets.empty()) judge_check(run, {});  // there is nothing to ping

@@ -17,18 +17,19 @@ class server_health {
   /// Resets the failure count once the process is stable, and begins a check if one is due.
   void advance(process_run& run);
   [[nodiscard]] instant next_deadline(const process_run& run) const noexcept;
-  /// Returns true if the process has failed its check, and should be replaced. Ignores other calls.
+  /// Handles the result of a health check call, and ignores other calls. Returns true if the process has failed its
+  /// check and should be restarted.
   [[nodiscard]] bool finish_check(process_run& run, const call_done& done);
   /// How long a process that has failed its check may take to stop.
   [[nodiscard]] duration stop_timeout_of_failed(const process_run& run) const;
 
   /// Returns true if the process's exit counts as a failure. Otherwise it may reset the failure count.
   [[nodiscard]] bool judge_end(const process_run& run, const process_ended& ended, bool must_stop);
-  /// `output_ticket` is that of a `read_error_output`, or 0. `is_disabled` says whether a failure has disabled the
-  /// server.
+  /// Records a failure of the process. `output_ticket` identifies the pending `read_error_output` call, or is 0.
+  /// `is_disabled` says whether a failure has disabled the server.
   void record_failure(const process_run& run, std::string cause, std::uint64_t output_ticket, bool is_disabled);
   void take_error_output(const call_done& done);
-  void forgive_failures() noexcept;
+  void reset_failure_count() noexcept;
 
   /// The last failure, as the answer to `prove_server`. Nullopt while the server's error output is being read, so that
   /// the replica gets the output before the answer.
@@ -40,7 +41,7 @@ class server_health {
   [[nodiscard]] bool may_still_start(const process_run& run) const noexcept {
     return check_ && !is_check_implied_ && (!run.checks.has_passed || run.uptime() < check_->grace);
   }
-  /// Fills in the failures, and what the checks of the process have found.
+  /// Adds the server's failures and health check results to `out`.
   void describe(const std::optional<process_run>& run, node_protocol::server_status& out) const;
 
  private:
@@ -52,7 +53,7 @@ class server_health {
   }
   /// Whether an on-demand program has not passed its check since it started. Its exit then counts as a failed start,
   /// because waiting callers would otherwise start it again and again.
-  [[nodiscard]] bool has_never_woken(const process_run& run) const noexcept {
+  [[nodiscard]] bool is_unready_on_demand(const process_run& run) const noexcept {
     return traits_.wakes_by_name && has_binding_check() && !run.checks.has_passed;
   }
   [[nodiscard]] bool is_warming_up(const process_run& run) const noexcept {
@@ -72,7 +73,7 @@ class server_health {
   shared_plan plan_;
   node_protocol::chosen_port listed_;  ///< the ports that service discovery lists, whether chosen or fixed
   descriptor::program_traits traits_;
-  std::string service_;  ///< may be empty
+  std::string service_;  ///< the name of the server's service; empty if it has none
   std::optional<descriptor::health_check> check_;
   bool is_check_implied_{false};
 

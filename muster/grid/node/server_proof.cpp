@@ -12,7 +12,7 @@ constexpr duration withdrawal_margin = std::chrono::seconds{10};
 }  // namespace
 
 void server_proof::withdraw(const caller& requester, duration delay) {
-  if (delay == duration{}) {  // a zero delay cancels the earlier delays, so that a proof can end the withdrawal
+  if (delay == duration{}) {  // A zero delay cancels the earlier delays, so that `prove_server` can end the withdrawal.
     for (const auto& [time, earlier] : std::exchange(withdrawal_waiters_, {})) shared_.answer(earlier, {});
     withdrawn_until_ = {};
   }
@@ -37,7 +37,7 @@ void server_proof::advance(const std::optional<result<void>>& verdict, bool is_a
     for (const auto& requester : std::exchange(proof_waiters_, {})) shared_.answer(requester, *verdict);
     if (withdrawal_waiters_.empty()) withdrawn_until_ = *verdict ? instant{} : shared_.now + withdrawal_margin;
   }
-  if (!is_assigned) withdrawn_until_ = {};  // a server that the node forgets must have no deadline
+  if (!is_assigned) withdrawn_until_ = {};  // the node may erase this server, so leave no deadline behind
   is_withdrawn_ = is_pending() || shared_.now < withdrawn_until_;
 }
 

@@ -4,8 +4,9 @@
 
 namespace muster::grid_node {
 
-/// Keeps a server out of its groups before a restart (`withdraw_server`), and until it has shown afterwards that it
-/// serves (`prove_server`). It owns the callers of both commands, and answers each of them once.
+/// Keeps a server out of its replica groups and service discovery during a rolling restart. `withdraw_server` takes it
+/// out before the restart, and `prove_server` puts it back once the new process is healthy. The class answers each of
+/// these requests exactly once.
 class server_proof {
  public:
   explicit server_proof(context& shared) : shared_{shared} {}
@@ -17,19 +18,20 @@ class server_proof {
   /// Extends a withdrawal across a restart. Call it while a process stops or starts, and when it has stopped.
   void note_restart();
   void note_failure() noexcept { has_failed_ = true; }
-  /// Answers the callers that are due. A `verdict` ends the proof, so pass one only if `is_pending` is true.
+  /// Answers the requests that are due. A `verdict` answers the pending `prove_server` requests, so pass one only if
+  /// `is_pending` is true.
   void advance(const std::optional<result<void>>& verdict, bool is_assigned);
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] bool is_pending() const noexcept { return !proof_waiters_.empty(); }
-  /// Whether the server has failed since the pending proof began.
+  /// Whether the server has failed since the pending `prove_server` request arrived.
   [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
   /// Whether the server was withdrawn at the last `advance`.
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_withdrawn_; }
 
  private:
   context& shared_;
-  std::multimap<instant, caller> withdrawal_waiters_;  ///< by the time of the answer
+  std::multimap<instant, caller> withdrawal_waiters_;  ///< keyed by the time at which to answer
   std::vector<caller> proof_waiters_;
   instant withdrawn_until_{};
   bool is_withdrawn_{false};

@@ -12,9 +12,10 @@ class start_checks {
  public:
   explicit start_checks(context& shared) : shared_{shared} {}
 
-  /// `present` is the plan that the server has now, or null.
+  /// Starts a preflight check. `present` is the server's current plan, or null.
   void begin(const node_protocol::check_start& command, const shared_plan& present, const caller& requester);
-  /// Both return false if the ticket does not belong to a preflight check.
+  /// Each overload handles the result of one step, and returns false if the ticket does not belong to a preflight
+  /// check.
   [[nodiscard]] bool handle(const call_done& done);
   [[nodiscard]] bool handle(const action_done& done);
 

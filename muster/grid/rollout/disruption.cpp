@@ -23,8 +23,8 @@ std::optional<outage> find_outage(const protected_service& service, const disrup
   for (const auto& one : service.instances) {
     if (wanted.servers.contains(one.server) && (best == nullptr || one.state > best->state)) best = &one;
   }
-  // A server that is still starting may be restarted, which may fix it. It may not be removed, because then the service
-  // could not recover.
+  // Decide whether the server needs protection. One that is still starting may be restarted, which may fix it. But it
+  // must not be removed, because then the service could not recover.
   if (best == nullptr || best->state < (is_restart ? availability::withdrawn : availability::idle)) return {};
 
   outage found{service.name, best->server};

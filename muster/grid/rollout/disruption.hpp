@@ -10,10 +10,10 @@
 /// The rule that protects the last instance of a service. It resembles a Kubernetes disruption budget of one.
 namespace muster::rollout {
 
-/// Ordered from the worst to the best.
+/// Whether an instance can serve callers, ordered from worst to best.
 enum class availability : std::uint8_t {
   unavailable,
-  idle,       ///< it could start on demand, but the callers of this service do not start it
+  idle,       ///< the instance could start on demand, but calls to this service do not start it
   starting,   ///< it is expected to serve soon
   withdrawn,  ///< it would be available, but an operation has taken it out of discovery
   available,  ///< it serves, or can start on demand
@@ -34,8 +34,8 @@ struct protected_service {
 /// Servers that an operation wants to withdraw and stop.
 struct disruption {
   enum class kind : std::uint8_t {
-    restart,  ///< they stop one at a time, and each starts again before the next one stops
-    removal,  ///< they stop together, and stay away
+    restart,  ///< the servers stop one at a time, and each starts again before the next one stops
+    removal,  ///< the servers stop together, and do not start again
   };
 
   kind what{};
@@ -48,10 +48,10 @@ using pending_stops = std::map<std::string, disruption::kind>;
 /// A service that a disruption would leave without an available instance.
 struct outage {
   std::string service{};
-  std::string server{};                 ///< the service depends on this server of the disruption
-  std::vector<instance> unavailable{};  ///< the instances that cannot take its place
+  std::string server{};                 ///< the server to be stopped on which the service depends
+  std::vector<instance> unavailable{};  ///< the other instances, none of which can replace `server`
 
-  /// Whether one of those instances is expected to return without an operator.
+  /// Whether any of the `unavailable` instances is expected to recover without an operator.
   [[nodiscard]] bool is_temporary() const;
 };
 

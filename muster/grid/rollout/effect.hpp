@@ -10,21 +10,22 @@
 namespace muster::rollout {
 
 enum class action : std::uint8_t {
-  // The first five store a change (`stores_change`). They also fail if a node does not carry out the stored change.
-  store_progress,   ///< gives the switched servers the target descriptor, and all others the previous one
+  // The first five actions write a change to the database (see `stores_change`). They also fail if a node does not
+  // apply that change.
+  store_progress,   ///< gives the target descriptor to the servers updated so far, and the previous one to the rest
   review_progress,  ///< like `store_progress`, but also waits until the nodes have carried out earlier steps
   store_record,     ///< stores the rollout's record without changing any server
   commit_target,    ///< makes the target the application's descriptor, which completes an update
-  drop_target,      ///< ends an update that has no switched server
-  ping_nodes,       ///< after this, a node that has died no longer counts as up
+  drop_target,      ///< discards the target descriptor once no server uses it, which ends the update
+  ping_nodes,       ///< pings the nodes, so that dead ones no longer count as up
   check_target,     ///< fails if the node can tell that the server would not start with the target descriptor
   check_previous,   ///< like `check_target`, for the previous descriptor
   withdraw,         ///< takes the servers out of their groups, and waits for `time`
   reinstate,        ///< puts withdrawn servers back in their groups, even before `time` has passed
   restart,
-  prove,        ///< starts the server if necessary, and puts it back in its groups when it passes
-  observe,      ///< fails unless the server keeps passing for `time`
-  read_output,  ///< fails with `message` and the server's last lines
+  prove,        ///< starts the server if necessary, and puts it back in its groups once it is healthy
+  observe,      ///< fails unless the server stays healthy for `time`
+  read_output,  ///< always fails, with `message` followed by the last lines of the server's output
 };
 
 [[nodiscard]] constexpr bool stores_change(action what) noexcept {

@@ -18,27 +18,27 @@ enum class direction : std::uint8_t { forward, back };
 /// How an update changes the set of servers. It is empty for a restart.
 struct scope {
   std::set<std::string> added{};
-  std::vector<std::string> removed{};  ///< they stop only when the update is complete
+  std::vector<std::string> removed{};  ///< the servers to remove; they stop only when the update is complete
   std::vector<std::string> target{};   ///< all servers of the target descriptor
 };
 
-/// An `awaited` node is expected to connect within seconds, as after a reload.
+/// A node's state as a rollout sees it. An `awaited` node is expected to connect within seconds, as after a reload.
 enum class node_state : std::uint8_t { up, awaited, down, disk_failing, drained };
 
 struct server_view {
   std::string application{};    ///< empty if the server no longer exists
   std::string node{};           ///< where it is deployed now; empty until an update has added it
   std::string target_node{};    ///< its node after the update
-  std::string previous_node{};  ///< its node after a rollback; empty if the update adds it
+  std::string previous_node{};  ///< its node after a rollback; empty if the update adds the server
   bool is_reported{false};      ///< its node has reported it; otherwise the fields below are unknown
-  bool is_disabled{false};      ///< by an operator, or because its node is drained
+  bool is_disabled{false};      ///< disabled by an operator, or because its node is drained
   bool serves{false};           ///< it is active, and passes its check
-  bool is_starting{false};      ///< it should run, and has neither passed nor failed yet
+  bool is_starting{false};      ///< the server should run, and has neither become healthy nor failed yet
   bool is_faulty{false};        ///< the grid reports a problem about it
   bool runs_or_fails{false};
   std::int32_t pid{0};
   std::string last_failure{};     ///< why a process last crashed or could not start
-  std::string last_failure_id{};  ///< changes with each such failure
+  std::string last_failure_id{};  ///< changes whenever `last_failure` is set again
   std::string check_failure{};
 };
 
@@ -48,9 +48,10 @@ class grid_view {
   virtual ~grid_view() = default;
 
   [[nodiscard]] virtual server_view server(const std::string& id) const = 0;
-  /// The empty name gives `up`.
+  /// Returns the node's state. An empty name counts as `up`.
   [[nodiscard]] virtual node_state node(const std::string& name) const = 0;
-  /// The result of `find_outages`, without the services that the rollout removes if it ends in this direction.
+  /// The outages that the disruption would cause (see `find_outages`). Ignores the services that will no longer exist
+  /// if the rollout finishes in direction `way`.
   [[nodiscard]] virtual std::vector<outage> outages(const disruption& wanted, direction way) const = 0;
   /// Whether the server must be active with the descriptor that it has now.
   [[nodiscard]] virtual bool should_run(const record::step& step) const = 0;

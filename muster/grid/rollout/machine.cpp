@@ -17,7 +17,8 @@ constexpr duration node_return_time = std::chrono::seconds{15};
 constexpr duration node_return_time_max = std::chrono::minutes{5};
 /// A node reports a failing disk within this time.
 constexpr duration disk_report_time = node_protocol::disk_patience + std::chrono::seconds{6};
-/// How often a withdrawal rechecks the other servers. Checking after each change of the grid would slow a busy master.
+/// How often the rollout rechecks the health of the other servers while a server is out of load balancing. Checking
+/// after each change of the grid would slow a busy master.
 constexpr duration withdrawal_watch_interval = std::chrono::milliseconds{200};
 constexpr std::size_t failures_per_step_max = 4;
 /// These errors mean that a change was rejected because of the master's state, not because of its content.
@@ -115,7 +116,8 @@ bool machine::is_wait_over(instant now) {
     case phase::awaiting_disk_report: return has_waited(disk_report_time) || may_leave_out(record_, step_.index, grid_);
     case phase::withdrawing:
     case phase::withdrawing_removed:
-      // If the other servers fail during the delay, clients need the withdrawn ones back at once.
+      // End the delay early if the rollout is undone or the other servers fail, because clients then need the withdrawn
+      // servers back at once.
       if (has_turned()) return true;
       if (!has_waited(withdrawal_watch_interval)) return false;
       deadline_ = now + withdrawal_watch_interval;
@@ -155,7 +157,7 @@ void machine::conclude_phase(const result<void>& outcome) {
       return has_turned() ? advance() : prove_server();
     case phase::restarting:
       if (outcome) return prove_server();
-      // A node that is being reloaded forgets its requests.
+      // The node is being reloaded and has forgotten the request, so resume the rollout instead of failing the step.
       if (grid_.node(grid_.server(step_.server).node) == node_state::awaited) return resume();
       return request(phase::reading_output, {.what = action::read_output,
                                              .subjects = {step_.server},
@@ -168,7 +170,7 @@ void machine::conclude_phase(const result<void>& outcome) {
     case phase::reading_output:
       MUSTER_INVARIANT(!outcome, "the driver reports a server's output as a failure");
       note_failure(step_.index, outcome.error().message);
-      // The failed server goes back first, while the others still serve.
+      // Roll the failed server back first, while the others are still serving.
       std::swap(record_.steps[step_.index], record_.steps[record_.switched - 1]);
       return advance();
 
@@ -299,7 +301,7 @@ void machine::advance() {
                    {.what = action::read_output, .subjects = {step_.server}, .message = late->message});
   }
   const auto lost = goes_forward ? find_lost_spare(record_, changes_, grid_) : std::nullopt;
-  if (lost && *lost >= record_.switched) {  // its step would fail anyway
+  if (lost && *lost >= record_.switched) {  // the lost node's server is not updated yet, and its step would fail
     const auto& id = record_.steps[*lost].server;
     note_failure(*lost, fmt::format("node '{}' of server '{}' has gone down", grid_.server(id).target_node, id));
     return advance();
@@ -385,7 +387,7 @@ void machine::conclude_step(const result<void>& verdict) {
     return advance();
   }
   note_failure(step_.index, verdict.error().message);
-  // A server on a node that is down gets the previous descriptor when that node returns.
+  // Ignore a failed rollback step if the node is down: the server gets the previous descriptor when that node returns.
   if (step_.way == direction::back && grid_.node(server.node) != node_state::down) {
     // The previous descriptor fails too. Continuing would stop working servers, so that needs an explicit undo.
     if (record_.switched != 0 && !record_.is_undo_asked) return interrupt(verdict.error());
@@ -425,7 +427,7 @@ bool machine::has_setback() const {
   return direction_ == direction::forward && (find_late_failure() || find_lost_spare(record_, changes_, grid_));
 }
 
-// --- The last instance ---
+// --- Protecting a service's last instance ---
 
 std::optional<obstacle> machine::find_next_obstacle() const {
   if (has_next_step()) return find_step_obstacle(record_.steps[next_step()].server, record_, changes_, grid_);
@@ -446,16 +448,18 @@ bool machine::must_wait_for_spare() const {
   const auto found = find_next_obstacle();
   if (!found) return false;
   if (!has_next_step()) return found->cause.is_temporary();
-  // The wait for another rollout has no time limit, so it belongs to `awaiting_turn`.
+  // Do not wait here if another rollout is the obstacle. That wait must have no time limit, so the phase
+  // `awaiting_turn` handles it.
   return !grid_.is_busy(grid_.server(found->cause.server).application) && !find_possible_step();
 }
 
 bool machine::may_stop_withdrawn() const { return !has_turned() && !has_setback() && !find_next_obstacle(); }
 
-// --- Ends ---
+// --- Finishing ---
 
 void machine::complete_update() {
-  // The replicas count an update as complete only if its stored record has no step left.
+  // If steps were skipped since the last write, store the record first. The replicas count an update as complete only
+  // if its stored record has no step left.
   if (stored_step_count_ != record_.steps.size()) return request(phase::between_steps, {action::store_progress});
   if (const auto found = find_next_obstacle()) {
     turn_back(to_string(*found));

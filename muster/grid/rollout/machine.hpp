@@ -62,21 +62,22 @@ class machine {
   void begin();
   void resume();
 
-  /// An operator now waits for the rollout.
+  /// Records that an operator has asked to complete or undo the rollout, and is waiting for the result.
   void handle_request(goal wanted, const std::string& user);
   /// Handles the outcome of an effect. Ignores it if a later effect has superseded that effect.
   void handle_outcome(std::uint64_t ticket, const result<void>& outcome);
-  /// Storing this effect's change has failed, or its outcome is unknown. `stored` is the database's record of an
-  /// update, or null.
+  /// Call it if the effect's database write has failed, or its outcome is unknown. `stored` is the update's record as
+  /// it is in the database, or null.
   void handle_refusal(std::uint64_t ticket, const error& cause, const record* stored);
-  /// Ends at once, and stores nothing.
+  /// Ends the rollout on this replica immediately, without writing to the database.
   void abandon(const error& cause);
 
-  /// Call it after each input, after each change of the grid, and at `next_deadline`.
+  /// Returns the next action for the driver, if any. Call it after each input, after each change of the grid, and at
+  /// `next_deadline`.
   [[nodiscard]] std::optional<effect> poll_effect(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_.value_or(instant_never); }
   [[nodiscard]] bool is_superseded(const effect& earlier) const noexcept { return earlier.ticket != ticket_; }
-  /// Set when the machine has ended.
+  /// The rollout's result. Nullopt until the state machine has finished.
   [[nodiscard]] const std::optional<ending>& outcome() const noexcept { return outcome_; }
 
   [[nodiscard]] const record& progress() const noexcept { return record_; }
@@ -85,23 +86,24 @@ class machine {
   [[nodiscard]] bool is_ending() const noexcept;
   /// Whether a server of the application is withdrawn or down because of this rollout.
   [[nodiscard]] bool is_replacing_in(const std::string& application) const;
-  /// The servers on which other operations must not rely.
+  /// The servers that this rollout is stopping or may soon stop. Other operations must not count them as available.
   [[nodiscard]] disruption pending_disruption() const;
-  /// The server that the open step is replacing, if it is to start on this node.
+  /// The server that the current step is replacing, if that server will start on `node`.
   [[nodiscard]] std::optional<std::string> server_bound_for(const std::string& node) const;
   /// What the rollout is waiting for, and what an operator can do. Empty unless it waits for a node or an instance.
   [[nodiscard]] const std::string& wait_reason() const noexcept { return wait_reason_; }
 
  private:
   enum class phase : std::uint8_t {
-    // These wait for a condition of the grid.
+    // These phases wait for a condition of the grid.
     awaiting_nodes,
     awaiting_safety,
     awaiting_turn_to_repeat,
     awaiting_turn,
     awaiting_spare,
     awaiting_disk_report,
-    // All others wait for the outcome of an effect. A withdrawal also ends when the rollout cannot go forward.
+    // The remaining phases wait for the outcome of an effect. The two `withdrawing` phases also end early if the
+    // rollout cannot continue.
     between_steps,
     pinging,
     reviewing,
@@ -142,7 +144,7 @@ class machine {
 
   void decide_to_resume();
   void repeat_open_step();
-  /// Chooses the next step, or the end.
+  /// Begins the next step, or finishes the rollout if none is left.
   void advance();
   void begin_next_step();
   void open_step(std::size_t index, direction way);
@@ -172,7 +174,7 @@ class machine {
   [[nodiscard]] bool has_setback() const;
   /// Whether the withdrawn servers may stop.
   [[nodiscard]] bool may_stop_withdrawn() const;
-  /// The rollout has turned back during a step forward.
+  /// Whether a rollback has begun while a forward step was in progress.
   [[nodiscard]] bool has_turned() const noexcept { return step_.way != direction_; }
   [[nodiscard]] bool must_prove() const { return record_.is_restart() || grid_.should_run(record_.steps[step_.index]); }
   [[nodiscard]] bool is_doubtful() const { return !has_operator_ && grid_.may_lack_steps(record_); }
@@ -198,8 +200,8 @@ class machine {
   std::size_t stored_step_count_{0};
   direction last_stored_direction_{direction_};
   std::vector<std::string> withdrawn_;         ///< servers that may be out of their groups, and have not been stopped
-  std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when it passed
-  error cause_{};                              ///< for `awaiting_disk_report` and `interrupting`
+  std::map<std::string, std::string> proven_;  ///< each server's `last_failure_id` when its step succeeded
+  error cause_{};  ///< the error to report after the phase `awaiting_disk_report` or `interrupting`
   std::string failure_on_way_back_;
   std::string wait_reason_;
 };

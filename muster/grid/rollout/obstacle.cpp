@@ -46,11 +46,12 @@ std::vector<obstacle> find_obstacles(const disruption& wanted, const record& pro
   if (progress.allows_down_nodes && unfit_node.empty()) return {};
   std::vector<obstacle> out;
   // Servers that the update adds on drained nodes do not count, so a service's only server may still be restarted.
-  const auto is_added_in_vain = [&](const instance& one) {
+  const auto is_added_but_disabled = [&](const instance& one) {
     return changes.added.contains(one.server) && grid.server(one.server).is_disabled;
   };
   for (auto& cause : grid.outages(wanted, stored_direction(progress))) {
-    if (wanted.what == disruption::kind::restart && std::ranges::all_of(cause.unavailable, is_added_in_vain)) continue;
+    if (wanted.what == disruption::kind::restart && std::ranges::all_of(cause.unavailable, is_added_but_disabled))
+      continue;
     out.push_back({std::move(cause), unfit_node});
   }
   return out;
@@ -107,7 +108,7 @@ std::optional<obstacle> predict_obstacle(const record& progress, const scope& ch
     const auto server = grid.server(step.server);
     const auto& node = destination_of(server, progress);
     const bool can_start = !node.empty() && can_run_servers(node, grid) && !(server.is_disabled && node == server.node);
-    if (can_start && server.node.empty()) return std::nullopt;  // this new server may become a spare
+    if (can_start && server.node.empty()) return std::nullopt;  // a newly added server may keep the service available
     if (can_start && (progress.is_restart() || grid.should_run(step))) started.insert(step.server);
     if (goes_forward != (index >= progress.switched)) continue;
     auto& remaining = kind_of_step(step.server, progress, grid) == disruption::kind::restart ? restarts : removals;

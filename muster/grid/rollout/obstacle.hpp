@@ -5,10 +5,10 @@
 
 #include "muster/grid/rollout/grid_view.hpp"
 
-/// Applies the rule of disruption.hpp to the steps of a rollout.
+/// Checks the steps of a rollout against the rule that protects a service's last instance (disruption.hpp).
 namespace muster::rollout {
 
-/// An outage that keeps a rollout from going on.
+/// A service outage that the rollout would cause, and that therefore blocks it.
 struct obstacle {
   outage cause{};
   /// Set if the service would move to a node that cannot run it. `--allow-down` does not override that.
@@ -25,13 +25,14 @@ struct obstacle {
 /// The servers that stop when an update is committed, and that no step has replaced.
 [[nodiscard]] disruption final_disruption(const record& progress, const scope& changes, const grid_view& grid);
 
-/// The obstacle to taking this server's step now, in the record's direction.
+/// The outage, if any, that updating or rolling back this server now would cause.
 [[nodiscard]] std::optional<obstacle> find_step_obstacle(const std::string& server, const record& progress,
                                                          const scope& changes, const grid_view& grid);
-/// The obstacle to committing an update now.
+/// The outage, if any, that committing the update now would cause.
 [[nodiscard]] std::optional<obstacle> find_final_obstacle(const record& progress, const scope& changes,
                                                           const grid_view& grid);
-/// An obstacle in the rest of the rollout that will remain, even if each step succeeds and each starting server passes.
+/// Finds an outage that will block the rest of the rollout even in the best case, in which every step succeeds and
+/// every starting server becomes healthy.
 [[nodiscard]] std::optional<obstacle> predict_obstacle(const record& progress, const scope& changes,
                                                        const grid_view& grid);
 

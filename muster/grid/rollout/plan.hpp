@@ -9,7 +9,8 @@
 /// The decisions of a rollout that depend only on its record and on the state of the grid.
 namespace muster::rollout {
 
-/// The stored format has no field for the direction, only the reason for going back.
+/// Derives the rollout's direction from its record. The stored format has no field for it: a rollout is rolling back if
+/// its `failure` is set.
 [[nodiscard]] direction stored_direction(const record& progress);
 
 /// Gives a new record a step for each server. Healthy servers come last, so that broken ones are replaced first. Fails
@@ -21,13 +22,16 @@ namespace muster::rollout {
 /// Skips a step. In an update, the skipped server gets the target descriptor when the rollout is complete.
 void leave_out(record& progress, std::size_t index);
 [[nodiscard]] bool may_leave_out(const record& progress, std::size_t index, const grid_view& grid);
-/// Skips the unfinished steps whose nodes are down. If there is one and `is_allowed` is false, fails with `conflict`.
+/// Skips the unfinished steps whose nodes are down. If `is_allowed` is false, fails with `conflict` at the first such
+/// step instead.
 [[nodiscard]] result<void> leave_out_down_nodes(record& progress, bool is_allowed, const grid_view& grid);
 
 [[nodiscard]] std::vector<std::string> nodes_of(const record& progress, const grid_view& grid);
-/// True if no node or server is about to return, and each service keeps a spare instance without the missing nodes.
+/// Whether an interrupted rollout can continue now: no node is about to reconnect, no server is still starting, and no
+/// service needs the nodes that are down to stay available.
 [[nodiscard]] bool is_safe_to_resume(const record& progress, const scope& changes, const grid_view& grid);
-/// The first step whose node is down, if going on without it would stop the last instance of a service.
+/// Returns the first step whose node is down, but only if continuing without that node would stop the last instance of
+/// a service.
 [[nodiscard]] std::optional<std::size_t> find_lost_spare(const record& progress, const scope& changes,
                                                          const grid_view& grid);
 

@@ -9,14 +9,15 @@ namespace muster::trust {
 struct credential {
   std::string name{};
   bool is_server{false};
-  /// When the certificate was issued, by the CA's clock. If the certificate does not record that, an earlier time.
+  /// When the certificate was issued, by the CA's clock. If the certificate does not record the exact time, this is a
+  /// lower bound.
   std::int64_t made_ms{0};
   bool may_run_programs{true};
 };
 
 /// The other end of a connection.
 struct peer {
-  std::string address{};  ///< with its port
+  std::string address{};  ///< the peer's host and port
   credential certificate{};
 };
 

@@ -24,10 +24,11 @@ struct machine_record {
   std::string node_host{};     ///< the host from which its node last connected; empty if unknown or forgotten
   std::string replica_host{};  ///< the host from which its replica last connected, or empty
   bool runs_programs{false};
-  bool was_server{false};  ///< it has shown a server's certificate, with which it can copy the database
+  /// The machine has presented a certificate with the server role, which allows it to copy the database.
+  bool was_server{false};
   std::int64_t newest_certificate_ms{0};
   std::int64_t changed_ms{0};
-  std::vector<deployed_program> former_programs{};  ///< no longer deployed there; the latest is last
+  std::vector<deployed_program> former_programs{};  ///< programs that used to be deployed on the machine, oldest first
 
   friend bool operator==(const machine_record&, const machine_record&) = default;
 };
@@ -41,7 +42,7 @@ class machine_book {
   /// `stored` is an earlier result of `encode`. Anything else gives an empty book.
   explicit machine_book(byte_view stored);
 
-  /// An unknown machine has the default record.
+  /// Returns the machine's record, or a default record if the machine is unknown.
   [[nodiscard]] const machine_record& get(const std::string& name) const;
   [[nodiscard]] bool has(const std::string& name) const { return machines_.contains(name); }
   [[nodiscard]] const std::map<std::string, machine_record>& all() const noexcept { return machines_; }

@@ -23,7 +23,8 @@ inline constexpr std::size_t revocations_max = 1000;
 /// Whether `list` already revokes every certificate that `entry` revokes.
 [[nodiscard]] bool includes(const revocations& list, const revocations::value_type& entry);
 
-/// Whether `merge` would take the entry. A time far ahead of `now_ms` would block the name for good, so it is refused.
+/// Checks whether `merge` would accept the entry. A time far ahead of `now_ms` is rejected, because it would also
+/// revoke all future certificates for that name.
 [[nodiscard]] result<void> check_entry(const revocations& list, const revocations::value_type& entry,
                                        std::int64_t now_ms);
 /// Adds the revocations of `offered` to `list`, and returns the names that have changed. A revocation is never undone,

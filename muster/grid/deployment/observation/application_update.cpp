@@ -57,7 +57,7 @@ std::map<std::string, IceGrid::ReplicaGroupDescriptor> groups_of(const IceGrid::
   return by_id;
 }
 
-/// Null if the text has not changed.
+/// Returns the new text for an update descriptor, or null if the text has not changed.
 std::shared_ptr<IceGrid::BoxedString> text_update(const std::string& before, const std::string& after) {
   return before == after ? nullptr : std::make_shared<IceGrid::BoxedString>(after);
 }

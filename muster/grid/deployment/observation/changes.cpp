@@ -42,7 +42,8 @@ const catalog::object* null_if_deployed(const catalog::object* object) {
   return object != nullptr && object->is_deployed() ? nullptr : object;
 }
 
-/// Also searches `leaving_servers`: a moved or removed server stays on its former node until its process has ended.
+/// Finds the status of a server on a node. Also searches `leaving_servers`, because a moved or removed server stays on
+/// its former node until its process has exited.
 const server_status* find_status(const deployment::grid_state& nodes, std::string_view node, std::string_view id) {
   for (const auto* server : {nodes.servers.find(id), nodes.leaving_servers.find(id)}) {
     if (server != nullptr && server->node == node && !is_gone(server->status)) return &server->status;
@@ -157,7 +158,8 @@ notification_list changes_of(const deployment::grid_state& before, const deploym
     const auto* new_status = find_status(after, node, id);
     if (old_status == new_status) continue;
     const auto* shown = old_status != nullptr ? old_status : &inactive_status;
-    // As in Ice 3.7, a server is destroying before it is destroyed, even if it has no process to end.
+    // As in Ice 3.7, always report the state `destroying` before `destroyed`, even if the server has no process to
+    // stop.
     const server_status destroying_status{.id = id, .state = server_state::destroying, .is_enabled = shown->is_enabled};
     if (new_status == nullptr && shown->state != server_state::destroying) {
       append_server_changes(list, node, *std::exchange(shown, &destroying_status), destroying_status);

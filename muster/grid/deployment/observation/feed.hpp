@@ -77,7 +77,7 @@ class feed {
   snapshot current_;
   std::map<subscription_id, subscription> subscriptions_;
   std::array<std::size_t, topic_count> observer_counts_{};
-  std::set<subscription_id> ready_to_deliver_;  ///< these have waiting notifications and no delivery in progress
+  std::set<subscription_id> ready_to_deliver_;  ///< subscriptions with queued notifications and no delivery in progress
   std::vector<subscription_id> overflowed_;
   std::uint64_t last_id_{0};
 };

@@ -49,7 +49,8 @@ bool is_mapped(uid_t user) {
       mapped_users(), [&](const id_range& range) { return range.inside <= user && user < range.inside + range.count; });
 }
 
-/// A container may have dropped the capabilities, and a rootless one may deny setgroups(2).
+/// Whether this process can switch to another user. Being root is not enough: a container may have dropped the
+/// capabilities, and a rootless container may deny setgroups(2).
 bool can_switch_users() {
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, /*pid=*/0};
   std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> capabilities{};
@@ -72,7 +73,8 @@ bool is_root_outside() {
   return std::ranges::any_of(mapped_users(), maps_root) || (::stat("/proc/version", &file) == 0 && file.st_uid == 0);
 }
 
-/// For a daemon that cannot switch users, and a server without a `user`.
+/// Lets a server without a `user` run under the daemon's account, when the daemon cannot switch users. Fails if that
+/// account is the machine's root, unless `allows_root` is set.
 result<std::optional<account>> keep_own_account(bool allows_root) {
   if (allows_root || !is_root_outside()) return std::nullopt;
   return fail(errc::permission_denied,

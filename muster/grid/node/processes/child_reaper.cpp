@@ -50,7 +50,8 @@ result<int> child_reaper::start() {
   }
   // If this fails, process 1 gets the orphans, and only their exit statuses are lost.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
-  ::eventfd_write(child_event(), 1);  // Children from before an exec of this program may have ended.
+  // Trigger a first reap, because children started before this process called exec may already have exited.
+  ::eventfd_write(child_event(), 1);
   return child_event();
 }
 

@@ -17,7 +17,7 @@ struct process_exit {
   bool has_failed{};
   std::string cause;  ///< "exit code 3", "signal SIGSEGV"
   bool has_exited_with_0{};
-  std::optional<int> exit_code{};  ///< nothing after a signal
+  std::optional<int> exit_code{};  ///< nullopt if a signal killed the process
 };
 
 /// Reaps this process's children, and makes it a subreaper, which inherits orphaned descendants. Unless this is process
@@ -31,13 +31,15 @@ class child_reaper {
     std::optional<process_exit> exit{};  ///< guarded by the reaper's mutex
   };
 
-  /// Returns an eventfd that becomes readable when a child ends. Some thread must leave SIGCHLD unblocked.
+  /// Returns an eventfd that becomes readable when a child exits. Some thread must leave SIGCHLD unblocked.
   [[nodiscard]] static result<int> start();
 
-  /// Hold this from before the start of a child until it is claimed.
+  /// Hold the returned lock from before starting a child until `claim_exit` is called, so that the child's exit status
+  /// is not lost.
   [[nodiscard]] std::shared_lock<std::shared_mutex> protect_new_child() { return std::shared_lock{starts_}; }
   [[nodiscard]] std::shared_ptr<claim> claim_exit(pid_t pid);
-  /// Ends the claim. The status is unknown if the process still runs, or if another process was its parent.
+  /// Releases the claim and returns the exit status. Returns nullopt if the process is still running, or was not a
+  /// child of this process.
   [[nodiscard]] std::optional<process_exit> take_exit(claim& claimed);
 
   /// Reaps the children that have exited. Returns false if some cannot be reaped yet; then call it again soon.
@@ -46,7 +48,7 @@ class child_reaper {
  private:
   std::shared_mutex starts_;
   std::mutex mutex_;
-  std::map<pid_t, std::shared_ptr<claim>> claims_;  ///< of the processes that are not reaped yet
+  std::map<pid_t, std::shared_ptr<claim>> claims_;  ///< the claims on processes that are not reaped yet
 };
 
 }  // namespace muster::os

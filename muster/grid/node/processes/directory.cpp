@@ -46,7 +46,7 @@ result<directory> directory::open_or_make(const std::filesystem::path& location,
   if (!is_new && errno != EEXIST) return failure_to("make");
   file_descriptor opened{::open(absolute.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!opened) return failure_to("open");
-  if (is_new) (void)::fchmod(opened.get(), mode);  // not every file system has modes
+  if (is_new) (void)::fchmod(opened.get(), mode);  // ignore errors: some file systems do not support modes
   return directory{std::move(opened), std::move(absolute)};
 }
 

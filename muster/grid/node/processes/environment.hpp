@@ -17,16 +17,16 @@ class environment {
 
   /// This process's variables, except those that a service manager sets for this process only, such as NOTIFY_SOCKET.
   [[nodiscard]] static environment inherited();
-  /// Gives this process a variable that `inherited` leaves out, also after a reload. There can be only one. Call it
-  /// before the process starts a thread.
+  /// Sets a variable in this process that `inherited` does not pass on, even after a reload. Only one such variable is
+  /// supported. Call it before the process starts a thread.
   static void set_private_variable(const char* name, const char* value);
 
   /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. Unless values are literal, `$NAME`
-  /// and `${NAME}` in them are expanded from the unchanged environment; an unset variable expands to the empty string,
-  /// and so does a `$` that no name follows, except at the end.
+  /// and `${NAME}` in them are expanded from the unchanged environment. An unset variable expands to the empty string.
+  /// So does a `$` without a name, unless it is the last character.
   [[nodiscard]] environment with_changes(std::span<const std::string> changes, values kind = values::expanded) const;
 
-  /// A copy without the variables from which commands take a token.
+  /// A copy without the variables that supply access tokens, such as MUSTER_TOKEN.
   [[nodiscard]] environment without_tokens() const;
   /// Like `without_tokens`, and also without the path of the credentials that systemd has given to this process.
   [[nodiscard]] environment without_secrets() const;

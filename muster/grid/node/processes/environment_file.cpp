@@ -17,7 +17,7 @@ constexpr std::uint64_t environment_file_bytes_max = std::uint64_t{512} << 10U;
 
 /// Whether `file` is directly in `folder`, and only the node's user can write there. Another user with write access
 /// could plant a link to any file.
-bool is_offered_in(const std::filesystem::path& folder, const std::filesystem::path& file) {
+bool is_in_trusted_directory(const std::filesystem::path& folder, const std::filesystem::path& file) {
   struct stat status {};
   return !folder.empty() && file == folder / file.filename() && ::stat(folder.c_str(), &status) == 0 &&
          status.st_uid == ::geteuid() && (status.st_mode & (S_IWGRP | S_IWOTH)) == 0;
@@ -48,7 +48,7 @@ result<grid_node::environment_text> read_environment_file(const descriptor::serv
   if (name.empty()) return {};
   const auto path = std::filesystem::path{plan.working_directory} / name;
   std::optional<file_user_guard> guard;
-  if (user && !is_offered_in(shared_folder, path) && !guard.emplace(*user).is_active()) {
+  if (user && !is_in_trusted_directory(shared_folder, path) && !guard.emplace(*user).is_active()) {
     return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", user->name, path.string());
   }
   return read_variables(path).map_error([&](error cause) {

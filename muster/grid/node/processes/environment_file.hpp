@@ -11,9 +11,9 @@
 
 namespace muster::os {
 
-/// Returns `NAME=value` for each variable in the server's `Muster.EnvironmentFile`, if it has one. The file is read
-/// with the rights of `user`, unless it lies directly in `shared_folder` and only the node's own user may write there.
-/// An error names the file, and quotes nothing of it.
+/// Returns `NAME=value` for each variable in the server's `Muster.EnvironmentFile`, if it has one. The file is normally
+/// read with the permissions of `user`. The node uses its own permissions if the file is directly in `shared_folder`
+/// and no other user may write there. An error names the file, but never quotes its content.
 [[nodiscard]] result<grid_node::environment_text> read_environment_file(const descriptor::server_plan& plan,
                                                                         const std::optional<account>& user,
                                                                         const std::filesystem::path& shared_folder);

@@ -91,8 +91,8 @@ class text_file {
   }
 
   /// Reads at `from`, which may have been recorded in another file. Fails with `not_found` unless `from.preceding`
-  /// matches this file. One read gets both those bytes and the text, because the file may be truncated between two
-  /// reads.
+  /// matches this file. The preceding bytes and the new text are fetched in a single read, so that a truncation cannot
+  /// come between them.
   [[nodiscard]] result<file_chunk> read_after(const file_position& from, std::uint32_t bytes_max) const {
     const std::size_t known = from.preceding.size();
     if (from.offset > size_ || known != std::min(from.offset, preceding_bytes_max)) return position_lost();

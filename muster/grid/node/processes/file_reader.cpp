@@ -113,7 +113,8 @@ void file_reader::read_left_file(const descriptor::server_plan& plan, bool allow
   const auto read_as_owner = [allows_root, path = *file, request] {
     const auto read = [&](const auto& same) { return read_chunk(same, request, last_lines_in::both_files); };
     auto owner = owner_of_file(path);
-    if (!account_for(owner, allows_root)) owner.clear();  // in a rootless container, the default user is root
+    // Fall back to the default user if the owner is not allowed. In a rootless container, that user is root.
+    if (!account_for(owner, allows_root)) owner.clear();
     return as_user_of({.user = owner}, allows_root, path, read)();
   };
   post(*file, read_as_owner, done);

@@ -53,7 +53,7 @@ class job_queues {
   void enter_lane(queue_map::iterator queue);
   void make_runnable(queue_map::iterator queue);
   void finish_first_job(queue_map::iterator queue);
-  /// Returns false if the calling thread should end.
+  /// Waits for a runnable job. Returns false if the calling thread should exit.
   bool wait_for_job(std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;

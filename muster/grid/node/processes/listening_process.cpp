@@ -22,13 +22,14 @@ namespace {
 std::vector<listed_socket> listeners_on(const std::set<std::uint16_t>& ports) {
   std::vector<listed_socket> out;
   for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-    // The listening sockets come first. Small reads keep the kernel from walking its table of all connections.
+    // Use a small buffer. The kernel lists the listening sockets first, so small reads save it from walking its table
+    // of all connections.
     std::array<char, 256> buffer{};
     std::ifstream table;
     table.rdbuf()->pubsetbuf(buffer.data(), buffer.size());
     table.open(path);
     std::string line;
-    std::getline(table, line);  // the heading
+    std::getline(table, line);  // skip the header line
     while (std::getline(table, line)) {
       auto socket = parse_socket(line);
       if (socket.state != "0A") break;
@@ -58,7 +59,8 @@ std::optional<std::set<std::string>> sockets_of(pid_t pid) {
       directory::open_or_make("/proc").and_then([&](const auto& proc) { return proc.open_child(std::to_string(pid)); });
   if (!process_dir) return std::nullopt;
   if (auto found = read_sockets(*process_dir)) return found;
-  // In a container, root usually lacks CAP_SYS_PTRACE. Then only a process's own user may read its links.
+  // Retry as the process's owner. In a container, root usually lacks CAP_SYS_PTRACE, and then only the owner may read
+  // the links in /proc/<pid>/fd.
   struct stat status {};
   if (::geteuid() != 0 || ::fstat(process_dir->fd(), &status) != 0) return std::nullopt;
   const file_user_guard as_owner{{/*name=*/"", status.st_uid, status.st_gid}};

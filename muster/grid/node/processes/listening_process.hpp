@@ -11,7 +11,7 @@
 namespace muster::os {
 
 /// Finds the process that listens on one of these TCP ports. If several `candidates` share the socket, returns the
-/// first. It does not find one whose open files this process may not read.
+/// first. Skips candidates whose open files this process may not read.
 [[nodiscard]] std::optional<pid_t> find_listening_process(std::span<const pid_t> candidates,
                                                           const std::set<std::uint16_t>& ports);
 
@@ -26,9 +26,9 @@ struct local_connection {
   std::uint16_t called_port{0};
 };
 
-/// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same mark and
-/// the same user. The mark alone is not enough, because any user can set it. If a process's open files cannot be read,
-/// all sockets of its user count as its own.
+/// Whether the client's socket belongs to the process `server`, to a descendant, or to a process with the same mark
+/// (see process_mark.hpp) and the same user. The mark alone is not enough, because any user can set it. If a process's
+/// open files cannot be read, all sockets of its user count as its own.
 [[nodiscard]] bool belongs_to_server(const local_connection& connection, pid_t server);
 
 }  // namespace muster::os

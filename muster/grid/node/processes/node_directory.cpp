@@ -41,7 +41,7 @@ bool has_config_file_in(const directory& servers, const listed_process& child) {
     // from the parent's root directory.
     std::error_code ignored;
     auto root = fmt::format("/proc/{}/root/", child.parent);
-    if (!std::filesystem::exists(root, ignored)) root = "/";  // this process lacks the right to look there
+    if (!std::filesystem::exists(root, ignored)) root = "/";  // no permission to see the parent's root
     const std::filesystem::path file = root + argument.substr(option.size());
     return std::filesystem::equivalent(file.parent_path().parent_path().parent_path(), servers.path(), ignored);
   });
@@ -116,7 +116,7 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
 result<void> node_directory::check_writing() const {
   const file_descriptor file{::openat(servers.fd(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)};
   if (file && ::write(file.get(), "\n", 1) == 1 && ::fdatasync(file.get()) == 0) return {};
-  if (errno == EOPNOTSUPP) return {};  // the file system has no unnamed files
+  if (errno == EOPNOTSUPP) return {};  // the file system does not support O_TMPFILE
   return servers.failure("write in", "");
 }
 
@@ -148,7 +148,8 @@ result<void> node_directory::forget_grid() const {
 }
 
 void node_directory::store_adoption(const std::string& server, const bytes& content) const {
-  // The record has a length prefix, so it can be overwritten without truncation, and a kill never leaves it empty.
+  // Prefix the record with its length, so that the file can be overwritten without truncating it first. Then the file
+  // is never left empty if the node is killed.
   byte_writer out;
   out.blob(content);
   const auto record = std::move(out).take();

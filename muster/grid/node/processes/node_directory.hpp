@@ -23,7 +23,7 @@ struct node_directory {
   directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained
   bool was_drained;            ///< whether the node was drained when `open` was called
 
-  /// Fails with `locked` if another node uses the directory.
+  /// Opens and locks the directory. Fails with `locked` if another node uses it.
   [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
 
   /// Stores whether the server is enabled. Returns after the change is synced to disk.
@@ -31,14 +31,14 @@ struct node_directory {
   /// Tests the disk by writing one byte to an unnamed file. A disk failure gives `storage_full` or `io_error`.
   [[nodiscard]] result<void> check_writing() const;
   [[nodiscard]] result<void> store_drained(bool is_drained) const;
-  /// The file `muster/grid` has an encoded `known_grid`.
+  /// Writes an encoded `known_grid` to the file `muster/grid`.
   [[nodiscard]] result<void> store_grid(const bytes& content) const;
-  /// Fails with `not_found` if the node belongs to no grid.
+  /// Reads the file `muster/grid`. Fails with `not_found` if the node belongs to no grid.
   [[nodiscard]] result<bytes> read_grid() const;
-  /// The file `muster/plans` has encoded `stored_plans`. If they cannot be written, the old ones are deleted.
+  /// Writes encoded `stored_plans` to the file `muster/plans`. If the write fails, deletes the old file.
   [[nodiscard]] result<void> store_plans(const bytes& content) const;
   [[nodiscard]] result<bytes> read_plans() const;
-  /// `forget_grid` keeps this file, because a stolen certificate must stay revoked.
+  /// The file of revoked certificates. `forget_grid` keeps it, because a stolen certificate must stay revoked.
   [[nodiscard]] state_file revocations_file() const { return {state.path_of("revocations")}; }
   /// Deletes the grid file and the plans. Also deletes the agent's list of server agents, through which it would find
   /// the old grid again.

@@ -27,10 +27,11 @@
 namespace muster::os {
 namespace {
 
-constexpr int copier_patience_ms = 3000;
-/// How often the copier looks for deleted files of programs that write nothing.
+constexpr int copier_timeout_ms = 3000;
+/// How often the copier checks whether output files were deleted, even while their programs write nothing.
 constexpr std::chrono::milliseconds reopen_interval{1000};
-/// A program can enlarge its pipe to this size, so one read empties any pipe.
+/// The size of the read buffer. It is the largest size to which a program can grow its pipe, so one read empties any
+/// pipe.
 constexpr std::size_t pipe_bytes_max = std::size_t{1} << 20U;
 
 /// The reading end of a pipe, and the file for its content.
@@ -43,7 +44,8 @@ struct journal_fields {
   bool is_error_output{false};
 };
 
-/// A request comes with or without a stream. The copier answers with one byte when it has emptied all its pipes.
+/// A message from the node to the copier. It carries the file descriptors of a new stream, or none for a flush. The
+/// copier answers with one byte when it has drained all its pipes.
 struct copier_request {
   copier_request() = default;
   copier_request(const copier_request&) = delete;
@@ -78,12 +80,13 @@ bool ask_copier(int socket, const std::optional<stream_fds>& stream, const journ
   if (::sendmsg(socket, &request.message, MSG_NOSIGNAL | MSG_DONTWAIT) <= 0) return false;
   pollfd answer{socket, POLLIN, 0};
   int ready = 0;
-  while ((ready = ::poll(&answer, 1, copier_patience_ms)) < 0 && errno == EINTR) continue;
+  while ((ready = ::poll(&answer, 1, copier_timeout_ms)) < 0 && errno == EINTR) continue;
   char byte{};
   return ready == 1 && ::recv(socket, &byte, 1, MSG_DONTWAIT) == 1;
 }
 
-/// Returns the writing end of a new pipe that the copier empties into `file`, or none.
+/// Creates a pipe that the copier drains into `file`, and returns its write end. Returns an invalid descriptor on
+/// failure.
 file_descriptor hand_over_pipe(int socket, const file_descriptor& file, const journal_request& journal) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
@@ -103,7 +106,8 @@ class copier_loop {
       reopen_if_due();
       // poll(2) checks the socket first. So when it reports a request, it also reports all output written before that.
       if (::poll(watched_.data(), watched_.size(), reopen_interval.count()) <= 0) continue;
-      // Standard output comes first, because an error is more often the last thing that a program writes.
+      // Copy in the order in which the pipes were added, so stdout precedes stderr. An error message is more likely to
+      // be the last thing that a program wrote.
       for (std::size_t index = 1; index < watched_.size(); ++index) {
         if (watched_[index].revents != 0 && !copy(index)) remove(index--);
       }
@@ -116,7 +120,7 @@ class copier_loop {
     file_descriptor file;
     std::shared_ptr<output_journal> journal;  ///< may be null
     std::string_view stream;
-    std::filesystem::path path;  ///< of `file`
+    std::filesystem::path path;  ///< the path of `file`
 
     void reopen_if_gone() {
       if (journal) journal->reopen_if_gone();
@@ -125,7 +129,7 @@ class copier_loop {
       if (auto fresh = open_output_file(path, model)) {
         file = std::move(fresh);
       } else if (model.st_nlink == 0) {
-        std::ignore = ::ftruncate(file.get(), 0);  // nothing else limits a deleted file
+        std::ignore = ::ftruncate(file.get(), 0);  // the deleted file would otherwise grow without limit
       }
     }
   };
@@ -136,7 +140,8 @@ class copier_loop {
     for (auto& one : targets_) one.reopen_if_gone();
   }
 
-  /// Returns false at the end of the pipe. Output that cannot be written is dropped, so a full disk stops no program.
+  /// Copies the pending data of one pipe to its file. Returns false at end of file. Output that cannot be written is
+  /// dropped, so that a full disk does not block the program.
   bool copy(std::size_t index) {
     const auto size = ::read(watched_[index].fd, buffer_->data(), buffer_->size());
     if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
@@ -156,7 +161,7 @@ class copier_loop {
     targets_.erase(targets_.begin() + static_cast<std::ptrdiff_t>(index));
   }
 
-  /// The streams of a program share their journal.
+  /// Returns the requested journal. Reuses an open one, because a program's stdout and stderr share one journal.
   std::shared_ptr<output_journal> journal_for(const journal_fields& wanted, int file) const {
     const std::filesystem::path path{wanted.path.data()};
     struct stat model {};
@@ -167,7 +172,8 @@ class copier_loop {
     return std::make_shared<output_journal>(path, wanted.bytes_max, model);
   }
 
-  /// Returns false if the node has gone, or if this process can hold no more files.
+  /// Handles one request from the node. Returns false if the node has disconnected, or if this process is out of file
+  /// descriptors.
   bool answer_request() {
     const int socket = watched_.front().fd;
     copier_request request;

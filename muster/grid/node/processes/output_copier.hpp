@@ -13,26 +13,27 @@ namespace muster::os {
 /// The name under which a node starts its own program to run `copy_output`.
 inline constexpr std::string_view output_copier_name = "output-copier";
 
-/// See `output_journal`.
+/// Asks the copier to also write a stream to an `output_journal`.
 struct journal_request {
-  std::string path{};  ///< empty for none
+  std::string path{};  ///< empty if no journal is wanted
   std::uint64_t bytes_max{0};
   bool is_error_output{false};
 };
 
-/// Puts a pipe between programs and their output files. Without one, a program that opens /dev/stderr would truncate
-/// its file. One process empties all pipes. It outlives the node, and ends when its last pipe has no writer.
+/// Puts a pipe between programs and their output files. Without the pipe, a program that opens /dev/stderr would
+/// truncate its output file. A single helper process, the *copier*, copies from all pipes to the files. It outlives the
+/// node, and exits when no pipe has a writer left.
 ///
-/// Any thread may call this object. A call waits for that process, for a few seconds at most.
+/// Any thread may call this object. A call waits for the copier for a few seconds at most.
 class output_copier {
  public:
-  /// `program` calls `copy_output` if it is started under `output_copier_name`.
+  /// `program` is the copier's executable. It must call `copy_output` when its argv[0] is `output_copier_name`.
   explicit output_copier(std::string program) : program_{std::move(program)} {}
 
   /// Returns the writing end of a pipe whose content goes to `file`, and to the journal. Returns `file` itself if no
   /// copier can be started.
   [[nodiscard]] file_descriptor pipe_to(file_descriptor file, const journal_request& journal);
-  /// Returns when the files have what was written to the pipes before this call.
+  /// Waits until everything that was written to the pipes before this call has reached the files.
   void flush();
 
  private:

@@ -66,7 +66,7 @@ void output_journal::rotate() {
 }
 
 void output_journal::write(std::string_view text) {
-  // After a failure, `open` finds out how the file ends.
+  // Close the file after a failed write. The next `open` then checks whether the last line is complete.
   if (!write_all(file_.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "output")) file_ = {};
 }
 

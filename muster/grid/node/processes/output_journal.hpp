@@ -14,8 +14,8 @@
 
 namespace muster::os {
 
-/// The file `<server>.lines`, which has both streams of a program in the order in which they were read; see
-/// journal_format.hpp.
+/// Writes the file `<server>.lines`, which holds a program's stdout and stderr lines in the order in which they were
+/// read; see journal_format.hpp.
 ///
 /// This object is the file's only writer. So it can rotate the file by renaming it to `<name>.1`, which loses no line.
 class output_journal {
@@ -44,12 +44,13 @@ class output_journal {
   const struct stat model_;
   file_descriptor file_;
   std::map<std::string, stream_state> streams_;
-  /// The stream whose unfinished line ends the file, if any. An empty name means that an earlier process wrote the
-  /// line.
+  /// Set if the file's last line is unfinished: the name of the stream that wrote it. The name is empty if an earlier
+  /// process wrote that line.
   std::optional<std::string> open_line_of_;
 };
 
-/// The journal lies beside the file `<server>.out`. The path is empty if there is no such file, or the server uses Ice.
+/// Returns the path of the server's journal, which is next to its file `<server>.out`. Empty if the plan names no such
+/// file, or if the server uses Ice.
 [[nodiscard]] std::filesystem::path journal_path_of(const descriptor::server_plan& plan);
 
 }  // namespace muster::os

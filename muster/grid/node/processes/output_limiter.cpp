@@ -51,17 +51,17 @@ void output_limiter::follow(const std::string& server) {
 void output_limiter::forget(const std::string& server) {
   strand_.post([this, server] {
     for (const auto& name : {server + ".out", server + ".err"}) {
-      if (const auto held = held_.extract(name)) bring_back(name, held.mapped());
+      if (const auto held = held_.extract(name)) recover_moved_output(name, held.mapped());
     }
   });
 }
 
-void output_limiter::bring_back(const std::string& name, held_file& held) const {
+void output_limiter::recover_moved_output(const std::string& name, held_file& held) const {
   const auto path = std::filesystem::path{output_directory_} / name;
   struct stat status {};
   if (is_at(path, held.file) || ::fstat(held.file.get(), &status) != 0) return held.size_when_gone.reset();
   const off_t start = std::min(held.size_when_gone.value_or(status.st_size), status.st_size);
-  // `sendfile` cannot append.
+  // `sendfile` does not support O_APPEND, so clear that flag and seek to the end instead.
   if (const auto fresh = open_output_file(path, status); fresh && start < status.st_size) {
     ::fcntl(fresh.get(), F_SETFL, 0);
     ::lseek(fresh.get(), 0, SEEK_END);
@@ -74,7 +74,7 @@ void output_limiter::bring_back(const std::string& name, held_file& held) const 
 }
 
 void output_limiter::look() {
-  for (auto& [name, held] : held_) bring_back(name, held);
+  for (auto& [name, held] : held_) recover_moved_output(name, held);
   bool is_busy = false;
   // An operator may have moved the directory away, so it is opened each time.
   if (const auto logs = directory::open_or_make(output_directory_)) {
@@ -87,7 +87,7 @@ void output_limiter::look() {
 
 bool output_limiter::limit(const directory& logs, const std::string& name) const {
   struct stat status {};
-  // A hard link may lead to another user's file.
+  // Skip files with several hard links, because such a link may lead to another user's file.
   const auto is_too_large = [&] {
     return S_ISREG(status.st_mode) && status.st_nlink == 1 && std::cmp_greater(status.st_size, bytes_max_);
   };

@@ -11,17 +11,17 @@
 
 namespace muster::os {
 
-/// Bounds the files `<server>.out` and `<server>.err`. Each second it moves the content of those that are too large to
-/// `<name>.1`. It copies and truncates, because a server keeps its files open, also while no node runs. It has its own
-/// thread, because a disk may hang.
+/// Limits the size of the files `<server>.out` and `<server>.err`. Once a second, it copies each oversized file to
+/// `<name>.1` and truncates it. Renaming would not work, because a server keeps its files open, even while no node is
+/// running. The limiter has its own thread, because a disk may hang.
 class output_limiter {
  public:
   /// `servers` has a directory for each server, and outlives this object. `on_loss` is called when a copy fails.
   output_limiter(std::string output_directory, const directory& servers, std::uint64_t bytes_max,
                  std::function<void(const error&)> on_loss);
 
-  /// A server with Ice keeps writing to its files after an operator has deleted or moved them. Between these two calls,
-  /// the limiter moves that output to new files under the old names.
+  /// An Ice server keeps writing to its open files after an operator has deleted or moved them. From `follow` until
+  /// `forget`, the limiter moves such output into new files with the original names.
   void follow(const std::string& server);
   void forget(const std::string& server);
 
@@ -31,9 +31,9 @@ class output_limiter {
     std::optional<off_t> size_when_gone{};
   };
 
-  void bring_back(const std::string& name, held_file& held) const;
+  void recover_moved_output(const std::string& name, held_file& held) const;
   void look();
-  /// Returns whether the file was too large.
+  /// Rotates the file if it is too large, and returns whether it did.
   bool limit(const directory& logs, const std::string& name) const;
 
   const std::string output_directory_;

@@ -17,7 +17,7 @@ struct listed_socket {
   std::string remote_address;
   std::string state;
   uid_t user{};
-  std::string name;  ///< as the target of a link in /proc/<pid>/fd, such as "socket:[4711]"
+  std::string name;  ///< as it appears in the links of /proc/<pid>/fd, such as "socket:[4711]"
 
   [[nodiscard]] std::uint16_t port() const;
 };
@@ -37,7 +37,7 @@ struct id_range {
   std::uint64_t count{0};
 };
 
-/// Returns the ranges that precede the first malformed one.
+/// Parses a uid map. Stops at the first malformed line, and returns the ranges before it.
 [[nodiscard]] std::vector<id_range> parse_id_map(std::istream& map);
 
 }  // namespace muster::os

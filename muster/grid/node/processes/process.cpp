@@ -23,7 +23,8 @@ result<process> process::open(pid_t pid) {
 }
 
 result<process> process::open(const process_id& id) {
-  // Open first, then compare. If the process still has the pid afterwards, the pidfd refers to that process.
+  // Open the pidfd before comparing start times. If the expected process still has the pid afterwards, the pidfd must
+  // refer to it.
   auto opened = open(id.pid);
   if (!opened) return opened;
   if (const auto listed = read_process(id.pid); listed && listed->id() == id) return opened;

@@ -14,17 +14,17 @@ class process {
  public:
   /// Fails with `not_found` if no process has the pid.
   [[nodiscard]] static result<process> open(pid_t pid);
-  /// Also fails with `not_found` if the pid now belongs to a later process.
+  /// Like `open(pid_t)`, but also fails with `not_found` if another process has reused the pid.
   [[nodiscard]] static result<process> open(const process_id& id);
   /// Fails if this machine does not let the calling process use pidfds. The message names the cause.
   [[nodiscard]] static result<void> check_support();
 
   [[nodiscard]] pid_t pid() const { return pid_; }
-  /// The pidfd. It becomes readable when the process has ended.
+  /// The pidfd. It becomes readable when the process has exited.
   [[nodiscard]] int fd() const { return fd_.get(); }
   [[nodiscard]] bool has_ended() const;
 
-  /// It is not an error if the process has ended.
+  /// Sends a signal. It is not an error if the process has already exited.
   [[nodiscard]] result<void> signal(int number) const;
 
  private:

@@ -13,8 +13,8 @@
 namespace muster::os {
 namespace {
 
-/// A heuristic for finding a server that publishes other ports than it listens on. Every Ice program has several
-/// threads, whereas a shell has one.
+/// Guesses whether a process is an Ice server. This is the fallback for a server whose published ports differ from
+/// those it listens on. Every Ice program has several threads, whereas a shell has one.
 bool looks_like_ice_server(const listed_process& member) {
   return member.thread_count > 1 && std::ranges::any_of(command_line_of(member.pid), [](const std::string& argument) {
            return argument.starts_with("--Ice.Config=");
@@ -45,7 +45,8 @@ process_family::process_family(process first, description server, child_reaper& 
       child_claim_{watched_claim_} {}
 
 process_family::member_list process_family::members_in(const std::vector<listed_process>& processes) {
-  // The id of the child's group may be given to another process some time after the child has ended.
+  // Match by process group only while the node's child is being watched. After the child has exited, its group id may
+  // be reused.
   const pid_t group = watched_claim_ == child_claim_ ? watched_.pid() : -1;
   const pid_t watched_pid = watched_.has_ended() ? -1 : watched_.pid();
   const pid_t node = ::getpid();
@@ -78,7 +79,8 @@ bool process_family::watch(const listed_process& member, role new_role) {
 }
 
 bool process_family::watch_oldest(member_list members, role new_role) {
-  // Members that end meanwhile may leave children. The limit is for a node that has run out of file descriptors.
+  // Retry with a new listing, because members that exit meanwhile may leave new children. Limit the attempts, because
+  // they all fail if the node is out of file descriptors.
   constexpr int attempts_max = 100;
   for (int attempt = 0; attempt < attempts_max && !members.empty(); ++attempt) {
     if (std::ranges::any_of(members, [&](const auto& member) { return watch(member, new_role); })) return true;
@@ -120,7 +122,7 @@ void process_family::note_registration(const grid_node::note_registration& regis
 
 process_family::progress process_family::handle_end(const std::vector<listed_process>& processes) {
   auto members = members_in(processes);
-  if (!members.empty()) members = members_in(list_processes());  // `processes` may be some time old
+  if (!members.empty()) members = members_in(list_processes());  // `processes` may be out of date
   const auto own_exit = reaper_.take_exit(*watched_claim_);
   const role old_role = role_;
   if (old_role != role::leftover) exit_ = own_exit;
@@ -162,7 +164,7 @@ result<void> process_family::signal(int number, grid_node::signal_scope scope, b
   const auto members = members_in(list_processes());
   for (const auto& member : members) {
     if (scope == signal_scope::helpers && !is_helper(member, members)) continue;
-    // Many programs take a second signal as the order to drop their requests.
+    // Ask each process to exit only once, because many programs abort their requests in progress at a second signal.
     const bool is_repetition = asks_to_end && number != SIGKILL && !asked_to_end_.insert(member.id()).second;
     if (!is_repetition) signal_member(member, number);
   }

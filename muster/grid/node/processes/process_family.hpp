@@ -13,9 +13,9 @@
 
 namespace muster::os {
 
-/// All the processes that one start of a server has produced; grid/node/host.hpp has the rules. The members are the
-/// processes with the server's mark (process_mark.hpp), their descendants, and the group of the node's child. The
-/// family watches one member at a time. Only one thread may use it at a time.
+/// Tracks all processes that belong to one run of a server; grid/node/host.hpp has the rules. The members are the
+/// processes with the server's mark (process_mark.hpp), their descendants, and the process group of the node's child.
+/// The family watches one member at a time. Only one thread may use it at a time.
 class process_family {
  public:
   struct description {
@@ -25,25 +25,25 @@ class process_family {
     std::string configuration{};  ///< the path of the server's configuration file
   };
 
-  /// `first` is the node's child, or the server's process from before the node restarted. If `is_server_known` is
-  /// false, it is merely the oldest member.
+  /// `first` is the process that the node has just started, or a process that has survived a restart of the node.
+  /// `is_server_known` is false if `first` is only the oldest survivor, and may not be the server's main process.
   process_family(process first, description server, child_reaper& reaper, bool is_server_known = true);
 
   [[nodiscard]] const description& server() const { return server_; }
-  /// The server's process, or else a leftover.
+  /// The server's main process or, after that has exited, one of its remaining processes.
   [[nodiscard]] const process& watched() const { return watched_; }
 
   [[nodiscard]] result<void> signal(int number, grid_node::signal_scope scope, bool asks_to_end = false);
-  /// May change `watched`.
+  /// Records the registered ports. After the final registration, `watched` becomes the process that has registered.
   void note_registration(const grid_node::note_registration& registration);
 
   enum class progress : std::uint8_t {
-    replaced,      ///< `watched` is the server's process now
-    server_ended,  ///< `watched` is a leftover
-    still_ending,  ///< `watched` is another leftover
+    replaced,      ///< another process has become the main process, and is now `watched`
+    server_ended,  ///< the main process has exited; `watched` is a remaining process
+    still_ending,  ///< a remaining process has exited; `watched` is the next one
     all_ended,
   };
-  /// Call it when `watched` has ended. The listing of `processes` must have begun after that end.
+  /// Handles the exit of `watched`. `processes` must come from a listing that began after that exit.
   [[nodiscard]] progress handle_end(const std::vector<listed_process>& processes);
   /// The exit status of the server's process. If a start script has reaped that process, the script's status instead.
   [[nodiscard]] process_exit exit_status() const;
@@ -68,10 +68,12 @@ class process_family {
   const std::shared_ptr<child_reaper::claim> child_claim_;
   std::optional<process_exit> exit_;
 
-  std::set<std::uint16_t> ports_;  ///< of the registered proxies
-  std::set<process_id> known_;     ///< the members when they were last listed; `su` and `sudo` remove the mark
-  std::set<process_id> scripts_;   ///< the ancestors of the registered process, when it registered
-  std::set<process_id> helpers_;   ///< the other members at that time
+  std::set<std::uint16_t> ports_;  ///< the ports of the registered proxies
+  /// The members at the last listing. They are remembered because `su` and `sudo` remove the mark that identifies a
+  /// member.
+  std::set<process_id> known_;
+  std::set<process_id> scripts_;  ///< the ancestors of the registered process, when it registered
+  std::set<process_id> helpers_;  ///< the members other than `scripts_` at the time of the registration
   std::set<process_id> asked_to_end_;
   bool was_told_to_end_{false};
   bool was_killed_{false};

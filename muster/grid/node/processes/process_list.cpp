@@ -56,7 +56,7 @@ std::vector<listed_process> list_processes() {
   const auto proc = directory::open_or_make("/proc");
   if (!proc) return processes;
   std::unordered_set<pid_t> seen;
-  // A process that has ended before it was read may have left a child that the directory did not list yet.
+  // List /proc again if a process exits before it is read, because it may have forked a child that the listing missed.
   bool has_missed_one = true;
   for (int pass = 0; pass < passes_max && std::exchange(has_missed_one, false); ++pass) {
     for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {

@@ -26,8 +26,8 @@ struct listed_process {
   std::string name{};  ///< the first 15 bytes of its program's file name
   std::uint64_t start_ticks{};
   std::size_t thread_count{};
-  bool has_ended{false};            ///< it is a zombie
-  std::uint64_t mark{};             ///< see process_mark.hpp; only `list_processes` reads it
+  bool has_ended{false};  ///< it is a zombie
+  std::uint64_t mark{};   ///< identifies the process's server (process_mark.hpp); set only by `list_processes`
   std::uint64_t processor_ticks{};  ///< CPU time, including that of the children that it has reaped
   std::uint64_t children_ticks{};   ///< the children's share of `processor_ticks`
   std::uint64_t resident_pages{};
@@ -41,12 +41,12 @@ struct listed_process {
 [[nodiscard]] std::optional<listed_process> parse_process(const std::string& stat_line);
 [[nodiscard]] std::optional<listed_process> read_process(pid_t pid);
 
-/// Returns the living processes that are visible in /proc, the oldest first. Any of them may have ended when this
-/// returns. If a process forks and ends during the call, the list has the process or its child.
+/// Returns the living processes that are visible in /proc, the oldest first. Any of them may have exited when this
+/// returns. If a process forks and exits during the call, the list has the process or its child.
 [[nodiscard]] std::vector<listed_process> list_processes();
 
-/// Returns an empty list if the process has ended. The kernel reads the command line from that process's memory, so the
-/// call may block while that memory is locked or being paged in.
+/// Returns the process's arguments, or an empty list if it has exited. The kernel reads the command line from that
+/// process's memory, so the call may block while that memory is locked or being paged in.
 [[nodiscard]] std::vector<std::string> command_line_of(pid_t pid);
 
 }  // namespace muster::os

@@ -18,13 +18,13 @@ std::uint64_t mark_for(const directory& servers, const std::string& server) {
   for (const char byte : fmt::format("{} {} {}", status.st_dev, status.st_ino, servers.path_of(server))) {
     hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3U;
   }
-  // Far above any limit that an operator sets, and below "unlimited".
+  // Map the hash to a range far above any limit that an operator would set, but below RLIM_INFINITY.
   constexpr std::uint64_t quarter = RLIM_INFINITY / 4;
   return quarter + hash % quarter;
 }
 
 std::uint64_t mark_of(pid_t pid) {
-  // Unlike prlimit(2), the file needs no rights over the process.
+  // Read /proc/<pid>/limits, because prlimit(2) would need privileges over the process.
   return parse_lock_limit(read_proc_file(pid, "limits"));
 }
 

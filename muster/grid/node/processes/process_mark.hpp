@@ -12,8 +12,8 @@
 /// clears its environment. See docs/internals/adr/0018-a-mark-ties-processes-to-their-server.md.
 namespace muster::os {
 
-/// The mark of a server in the node's directory `servers`. A restarted node computes the same, so the function must
-/// never change. Returns 0, for no mark, if this process has a hard limit that would not leave room for one.
+/// Computes the mark of a server in the node's directory `servers`. The algorithm must never change, because a
+/// restarted node has to get the same value. Returns 0 (no mark) if this process's hard RLIMIT_LOCKS is not unlimited.
 [[nodiscard]] std::uint64_t mark_for(const directory& servers, const std::string& server);
 
 /// Returns 0 if the process has no mark.

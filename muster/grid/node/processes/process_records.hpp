@@ -22,7 +22,8 @@ class process_records {
  public:
   explicit process_records(const directory& record_dir);
 
-  /// Ignores failures, such as a full disk: without a record, the processes are still found by their mark.
+  /// Writes the server's record. Ignores failures, such as a full disk, because the processes can still be found by
+  /// their mark (process_mark.hpp).
   void write(const std::string& server, pid_t pid, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
   /// Returns nothing if the record is missing or incomplete, or from before the machine restarted.

@@ -76,7 +76,7 @@ result<void> process_table::add(const std::string& server, process_family family
 result<void> process_table::watch(const std::string& server) {
   const std::lock_guard lock{mutex_};
   auto& [family, key] = entries_.at(server);
-  // With a new key, an event of the process that was watched before is ignored.
+  // Use a new key, so that pending events for the previously watched process are ignored.
   servers_by_key_.erase(std::exchange(key, ++last_key_));
   servers_by_key_.emplace(key, server);
   if (poll_for(family.watched().fd(), key, EPOLLIN | EPOLLONESHOT)) return {};

@@ -13,12 +13,12 @@
 
 namespace muster::os {
 
-/// Holds the processes of each running server, and has one thread that waits for any of them to end. Calls for
+/// Holds the processes of each running server, and has one thread that waits for any of them to exit. Calls for
 /// different servers may run concurrently.
 class process_table {
  public:
   using time_point = std::chrono::steady_clock::time_point;
-  /// The table's thread calls this when the watched process of a family may have ended, before `time`.
+  /// Called on the table's thread when a server's watched process may have exited. The exit happened before `time`.
   using end_handler = std::function<void(const std::string& server, time_point time)>;
 
   process_table() = default;
@@ -32,11 +32,12 @@ class process_table {
   void stop();
 
   [[nodiscard]] child_reaper& reaper() { return reaper_; }
-  /// The server must not be in the table yet.
+  /// Adds a server's processes and starts watching them. The server must not be in the table yet.
   [[nodiscard]] result<void> add(const std::string& server, process_family family);
   /// Returns null if the server has no process. The pointer is valid until `remove`.
   [[nodiscard]] process_family* find(const std::string& server);
-  /// Call it when the family watches another process.
+  /// Starts waiting for the exit of the server's `process_family::watched` process. Call it whenever that process
+  /// changes.
   [[nodiscard]] result<void> watch(const std::string& server);
   void remove(const std::string& server);
   [[nodiscard]] std::size_t size() const;
@@ -59,12 +60,12 @@ class process_table {
   file_descriptor stop_event_;
   child_reaper reaper_;
 
-  mutable std::mutex mutex_;  ///< guards the next three
+  mutable std::mutex mutex_;  ///< guards `entries_`, `servers_by_key_` and `last_key_`
   std::map<std::string, entry> entries_;
   std::map<std::uint64_t, std::string> servers_by_key_;
   std::uint64_t last_key_{child_key};
 
-  std::mutex list_mutex_;  ///< guards the next two
+  std::mutex list_mutex_;  ///< guards `list_` and `list_time_`
   std::shared_ptr<const std::vector<listed_process>> list_;
   time_point list_time_{};
 

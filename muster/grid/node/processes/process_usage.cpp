@@ -27,7 +27,8 @@ std::map<std::string, process_group> processes_by_server(const node_protocol::us
   std::map<pid_t, process_group*> by_pid;
   for (const auto& [id, usage] : wanted.servers) by_mark[mark_for(servers, id)] = by_pid[usage.pid] = &out[id];
   by_mark.erase(0);
-  // Parents come before their children, which may have lost the mark.
+  // A process without a server's mark belongs to the server of its parent. One pass is enough, because parents are
+  // listed first.
   for (const auto& listed : list_processes()) {
     auto*& group = by_pid[listed.pid];
     if (group == nullptr) group = by_mark.contains(listed.mark) ? by_mark[listed.mark] : by_pid[listed.parent];
@@ -77,7 +78,7 @@ node_protocol::usage_report usage_meter::measure(node_protocol::usage_report wan
   for (auto& [server, processes] : processes_by_server(wanted, files_.servers)) {
     auto& usage = wanted.servers.at(server);
     const auto main = read_process(usage.pid);
-    if (!main) {  // the server is ending
+    if (!main) {  // the server's process has just exited
       wanted.servers.erase(server);
       continue;
     }
@@ -104,7 +105,7 @@ void usage_meter::store(std::map<process_id, std::uint64_t> ticks) {
   stored_ticks_ = std::move(ticks);
   std::string text;
   for (const auto& [id, total] : stored_ticks_) text += fmt::format("{} {} {}\n", id.pid, id.start_ticks, total);
-  // The file need not outlast the processes, so it is not synced.
+  // Do not sync the file: after a crash of the machine, the processes that it describes are gone anyway.
   const auto file = files_.state.open_file(cpu_times_file, O_WRONLY | O_CREAT | O_TRUNC);
   if (file) std::ignore = ::write(file.get(), text.data(), text.size());
 }

@@ -14,10 +14,11 @@ namespace muster::os {
 /// orphans, because the kernel credits a process's time only to the parent that reaps it.
 class cpu_counter {
  public:
-  /// An earlier process of the node has counted `known_ticks`.
+  /// `known_ticks` is the CPU time that was counted before the node restarted.
   explicit cpu_counter(std::uint64_t known_ticks = 0) : ticks_{known_ticks} {}
 
-  /// `processes` are all that the server has now, including its zombies.
+  /// Adds the CPU time used since the last call. `processes` lists all current processes of the server, including
+  /// zombies.
   void update(const std::vector<listed_process>& processes);
   [[nodiscard]] std::uint64_t ticks() const noexcept { return ticks_; }
   /// The server's processes at the last `update`.
@@ -33,7 +34,7 @@ class usage_meter {
  public:
   explicit usage_meter(const node_directory& files);
 
-  /// Fills in the figures of these servers, whose pids are set. It reads all of /proc once.
+  /// Fills in the memory and CPU usage of the servers in `wanted`, whose pids must be set. Scans /proc once.
   [[nodiscard]] node_protocol::usage_report measure(node_protocol::usage_report wanted);
 
  private:
@@ -43,8 +44,8 @@ class usage_meter {
 
   const node_directory& files_;
   std::map<std::string, cpu_counter> counters_;
-  /// Each server's total, by its main process, as stored for the next node process. A total is omitted if the main
-  /// process's own CPU time covers it.
+  /// The total CPU time of each server, keyed by its main process, as saved for the next node process. A server is
+  /// omitted if its total does not exceed the CPU time of its main process.
   std::map<process_id, std::uint64_t> stored_ticks_;
 };
 

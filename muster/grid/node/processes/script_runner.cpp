@@ -19,19 +19,20 @@
 namespace muster::os {
 namespace {
 
-/// How soon a waiting thread notices its timeout, or the end of the runner.
+/// How often a waiting thread checks for its timeout, and for the runner's shutdown.
 constexpr int script_poll_interval_ms = 50;
 
 /// Reads once, and keeps the last `bytes_max` bytes. Returns false at the end of the pipe.
 bool read_script_output(int pipe, std::string& output, std::size_t bytes_max) {
-  std::array<char, 65536> piece{};  // all that a pipe holds
+  std::array<char, 65536> piece{};  // the default capacity of a pipe
   const auto size = ::read(pipe, piece.data(), piece.size());
   if (size > 0) output.append(piece.data(), static_cast<std::size_t>(size));
   if (output.size() > bytes_max) output.erase(0, output.size() - bytes_max);
   return size != 0;
 }
 
-/// Killing the process group is not enough, because programs such as timeout(1) start their own group.
+/// Kills all descendants of `ancestor`. Killing the process group is not enough, because programs such as timeout(1)
+/// start their own group.
 void kill_descendants(pid_t ancestor) {
   std::set<pid_t> family{ancestor};
   for (const auto& listed : list_processes()) {  // a parent comes before its children
@@ -75,7 +76,7 @@ result<script_result> script_runner::run_to_end(const script_request& request) c
   script_result out{.cause = "no result within " + to_duration_text(request.timeout)};
   std::array<pollfd, 2> watched{{{running ? running->fd() : -1, POLLIN, 0}, {output.get(), POLLIN, 0}}};
   auto& [end, pipe] = watched;
-  // A child that the command leaves behind may hold the pipe open, so only the command's own end counts.
+  // Wait for the command to exit, not for the pipe to close, because a child of the command may keep the pipe open.
   for (const auto deadline = now() + request.timeout;
        running && end.revents == 0 && !is_stopping_ && now() < deadline;) {
     if (::poll(watched.data(), watched.size(), script_poll_interval_ms) <= 0 || pipe.revents == 0) continue;

@@ -29,7 +29,7 @@ struct script_request {
 };
 
 struct script_result {
-  std::optional<int> exit_code{};  ///< nothing after a signal or a timeout
+  std::optional<int> exit_code{};  ///< nullopt after a signal or a timeout
   std::string cause{};             ///< "exit code 3", "no result within 30s"
   std::string output{};            ///< the tail of standard output and standard error, combined
 };
@@ -44,7 +44,8 @@ class script_runner {
   /// Kills the commands that run, and does not call their `done`.
   ~script_runner();
 
-  /// Calls `done` once, on any thread. The error is `limit_exceeded` if this process lacks threads, files or memory.
+  /// Runs the command and calls `done` once, on any thread. The error is `limit_exceeded` if this process lacks
+  /// threads, files or memory.
   void run(script_request request, const std::function<void(const result<script_result>&)>& done);
 
  private:

@@ -57,7 +57,8 @@ std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
   return missing ? 0 : size;
 }
 
-/// Fails if the server's fixed port is in use. The other program would pass the server's check, and get its callers.
+/// Fails if another program uses the server's fixed port. That program would otherwise answer the server's health check
+/// and receive its traffic.
 result<void> check_fixed_port(const descriptor::server_plan& plan) {
   const auto value_of = descriptor::properties_of(plan);
   const auto port = config::parse_integer(value_of("Muster.Service.Port"));
@@ -70,8 +71,8 @@ result<void> check_fixed_port(const descriptor::server_plan& plan) {
 
 }  // namespace
 
-/// All work for a server, including the report that its process has ended, is a job in that server's queue. This keeps
-/// the events of each server in order.
+/// The implementation of `server_host`. All work for a server, including the report that its process has exited, is a
+/// job in that server's queue. This keeps the events of each server in order.
 class server_host::parts {
  public:
   parts(node_directory node, const std::string& output, const options& settings, callbacks handlers)
@@ -156,7 +157,7 @@ class server_host::parts {
       if (!record) return fail(record.error());
       auto family = find_survivors(id, *record, running);
       if (!family && family.error().code != errc::not_found) return fail(family.error());
-      // If the recorded process has ended, the family has only its leftovers.
+      // The server can be adopted only if its recorded main process is still running.
       if (family && *record && (*record)->process.pid == family->watched().pid()) {
         auto adoption = node_.read_adoption(id);
         if (!adoption) return fail(adoption.error());
@@ -292,7 +293,7 @@ class server_host::parts {
     return launcher_.check_paths(*action.plan, *user);
   }
 
-  /// Returns `action_done::warning`.
+  /// Starts the server's process. Returns a warning about its environment file, or an empty string.
   result<std::string> start_process(const std::string& server, const grid_node::spawn_process& action) {
     const descriptor::server_plan& plan = *action.plan;
     MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
@@ -359,7 +360,7 @@ class server_host::parts {
     }
     if (progress == replaced) return handlers_.replaced({server, family->watched().pid()});
     if (progress == still_ending) return;
-    launcher_.flush_output();  // the node reads the last lines of a program that has failed
+    launcher_.flush_output();  // flush first, because the node reads a failed program's last lines
     handlers_.ended({server, status.has_failed, status.cause, status.has_exited_with_0, progress == server_ended});
   }
 

@@ -24,23 +24,25 @@ class server_host {
     std::filesystem::path output_directory{};    ///< IceGrid.Node.Output; optional; made if its parent exists
     bool allows_root{false};                     ///< IceGrid.Node.AllowRunningServersAsRoot
     std::uint64_t output_bytes_max{0};           ///< for each file in `output_directory`; 0: no limit
-    std::string copier_program{};                ///< see `output_copier`; empty: there is none
+    std::string copier_program{};                ///< the executable for `output_copier`; empty disables the copier
     std::filesystem::path environment_folder{};  ///< see `read_environment_file`
-    std::chrono::seconds output_kept_time{};     ///< see `output_sweeper`; 0: for ever
-    std::string agent_url{};                     ///< see `environment::with_agent`
+    std::chrono::seconds output_kept_time{};     ///< how long to keep the output of removed servers; 0: forever
+    std::string agent_url{};                     ///< the default value of MUSTER_ADDR for servers
   };
 
   /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
   /// callback must not block.
   struct callbacks {
     std::function<void(grid_node::action_done)> done;
-    /// For a server in `found_servers`, this may be called before `open` returns.
+    /// Reports that a server's process has exited. For a server in `found_servers`, it may be called before `open`
+    /// returns.
     std::function<void(grid_node::process_ended)> ended;
     std::function<void(grid_node::process_replaced)> replaced{};
     /// Optional. Reports that the host could not delete some data of removed servers. The host tries again after the
     /// next `erase_data` action, and after a restart.
     std::function<void(const error&)> trash_failed{};
-    /// Needed with `output_bytes_max`. Reports that a file was emptied although its content could not be kept.
+    /// Reports that an oversized output file was truncated although it could not be copied first. Required if
+    /// `output_bytes_max` is set.
     std::function<void(const error&)> output_lost{};
   };
 

@@ -24,7 +24,7 @@ namespace {
 /// The program that the `#!` line names. Empty if there is none, or if the file cannot be read.
 std::string interpreter_of(const std::filesystem::path& program) {
   const file_descriptor file{::open(program.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-  std::array<char, 257> start{};  // Linux reads 256 bytes
+  std::array<char, 257> start{};  // Linux reads at most 256 bytes of a `#!` line
   if (!file || ::read(file.get(), start.data(), start.size() - 1) < 2 || start[0] != '#' || start[1] != '!') return {};
   const auto line = trim(&start[2], " \t");
   return std::string{line.substr(0, line.find_first_of(" \t\n"))};
@@ -34,8 +34,8 @@ file_descriptor copy_of(const file_descriptor& file) {
   return file_descriptor{::fcntl(file.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1)};
 }
 
-/// If this process's stream is a terminal, opens that again only for writing. A shell opens it for reading too, so a
-/// program that inherited it could read what the operator types.
+/// If `stream` is a terminal, returns a write-only descriptor for it. A shell opens the terminal for reading too, so a
+/// program that inherited `stream` could read what the operator types.
 file_descriptor without_input(int stream) {
   if (::isatty(stream) != 1) return {};
   return file_descriptor{::open(fmt::format("/proc/self/fd/{}", stream).c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC)};
@@ -70,12 +70,12 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   const std::string name = plan.id + (path.ends_with(".err") ? ".err" : ".out");
   if (path != fmt::format("{}/{}", settings_.output_directory, name)) return file_descriptor{};
 
-  // An operator may have moved the directory away since a server was last started.
+  // Reopen the directory at each start, because an operator may have moved it.
   const auto logs = directory::open_or_make(settings_.output_directory);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
-  // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself. A
-  // full disk need not stop a server that does not use Ice.
+  // Some errors are not fatal. ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server
+  // opens such a file itself. A full disk need not stop a server that does not use Ice.
   if (!out && errno != ELOOP && errno != ENXIO && errno != ENOSPC && errno != EDQUOT) {
     return logs->failure("open", name);
   }
@@ -110,10 +110,10 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
   } else {
     arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
-    // Two pipes into one file would lose the order of the lines.
+    // If stdout and stderr go to the same file, they share one pipe. Two pipes would lose the order of the lines.
     const auto value_of = descriptor::properties_of(plan);
     const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");
-    // Only a path that `open_output` has accepted lies in the output directory.
+    // Keep a journal only if `open_output` has opened the file, which proves that the path is in the output directory.
     journal_request journal{*output ? journal_path_of(plan).string() : "", settings_.output_bytes_max};
     *output = copier_.pipe_to(std::move(*output), journal);
     journal.is_error_output = true;
@@ -145,7 +145,7 @@ result<spawned_process> server_launcher::launch_command(const std::vector<std::s
                                                         const std::optional<account>& user,
                                                         file_descriptor output) const {
   const auto variables = environment_of_program(user, "/");
-  ::fchmod(output.get(), DEFFILEMODE);  // the command may open /dev/stderr
+  ::fchmod(output.get(), DEFFILEMODE);  // let the command open /dev/stderr under any user
   auto errors = copy_of(output);
   if (!errors) return fail(errc::limit_exceeded, "{}", system_message(errno));
   return spawn({

@@ -23,9 +23,9 @@ class server_launcher {
   struct options {
     std::string output_directory{};  ///< absolute or empty
     std::uint64_t output_bytes_max{0};
-    std::string copier_program{};                ///< without one, all servers write to their files themselves
+    std::string copier_program{};                ///< if empty, all servers write directly to their output files
     std::filesystem::path environment_folder{};  ///< see `read_environment_file`
-    std::string agent_url{};                     ///< see `environment::with_agent`
+    std::string agent_url{};                     ///< the default value of MUSTER_ADDR for servers
   };
 
   /// Prepares this process for having many children: raises its limit of open files.
@@ -34,16 +34,16 @@ class server_launcher {
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
-  /// `configuration` is the path for --Ice.Config. For `mark`, see process_mark.hpp.
+  /// Starts the server's process. `configuration` is the path for --Ice.Config. For `mark`, see process_mark.hpp.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                const std::string& configuration, std::uint64_t mark) const;
-  /// Starts a command like a program without Ice, in the root directory. Both its streams go to the pipe `output`.
+  /// Starts a command in `/`, with the environment of a non-Ice program. Its stdout and stderr go to the pipe `output`.
   [[nodiscard]] result<spawned_process> launch_command(const std::vector<std::string>& command,
                                                        const std::optional<account>& user,
                                                        file_descriptor output) const;
   /// Fails if the user cannot access the program, the working directory or the environment file. Starts nothing.
   [[nodiscard]] result<void> check_paths(const descriptor::server_plan& plan, const std::optional<account>& user) const;
-  /// Returns when the files have what the programs have written so far.
+  /// Waits until all output that the programs have written so far has reached their files.
   void flush_output() const { copier_.flush(); }
 
  private:

@@ -77,7 +77,8 @@ class child_setup {
     give_up(spawn_step::execute);
   }
 
-  /// Prefers `setpgid` to `setsid`, because a session leader may not call `setpgid`, which some programs do at startup.
+  /// Detaches the child from the terminal and gives it its own process group. Prefers `setpgid` to `setsid`, because a
+  /// session leader may not call `setpgid`, which some programs do at startup.
   static void leave_terminal_and_group() {
     const long terminal = ::syscall(SYS_openat, AT_FDCWD, "/dev/tty", O_RDONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
     const bool has_no_terminal = terminal < 0 ? errno == ENXIO : ::syscall(SYS_ioctl, terminal, TIOCNOTTY) == 0;
@@ -91,7 +92,8 @@ class child_setup {
     return redirect(STDOUT_FILENO, request_.standard_output) && redirect(STDERR_FILENO, request_.standard_error);
   }
 
-  /// Leaves `report_fd_` (the pipe for failures) open. A successful exec closes that pipe.
+  /// Closes all files except the standard streams and `report_fd_`, the pipe for failures. A successful exec closes
+  /// that pipe.
   void close_other_files() const {
     ::syscall(SYS_close_range, STDERR_FILENO + 1, report_fd_ - 1, 0);
     if (::syscall(SYS_close_range, report_fd_ + 1, ~0U, 0) == 0) return;
@@ -129,7 +131,7 @@ class child_setup {
     ::syscall(SYS_rt_sigprocmask, SIG_SETMASK, zeros.data(), nullptr, mask_size);
   }
 
-  /// Returns only after a failure, with `errno` set to the most informative error.
+  /// Executes the program. Returns only after a failure, with `errno` set to the most informative error.
   void execute() const {
     int reason = ENOENT;
     for (const std::string& path : request_.paths) {

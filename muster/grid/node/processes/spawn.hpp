@@ -25,22 +25,23 @@ struct spawn_request {
   file_descriptor standard_output{};  ///< if not open, it is inherited from this process
   file_descriptor standard_error{};   ///< if not open, it is inherited from this process
   rlimit open_files{};                ///< the child's RLIMIT_NOFILE
-  /// See process_mark.hpp; 0 for none. The child inherits the node daemon's lock on the data directory, and holds it
-  /// until it has its mark. So even if the daemon is killed during `spawn`, the next daemon finds the child.
+  /// The number that ties the process to its server (see process_mark.hpp), or 0. The child inherits the node daemon's
+  /// lock on the data directory, and holds it until it has its mark. So even if the daemon is killed during `spawn`,
+  /// the next daemon finds the child.
   std::uint64_t mark{};
   std::string configuration{};  ///< path of the configuration file; the child tests whether it can read the file
 };
 
 struct spawned_process {
   pid_t pid{};
-  bool can_read_configuration{true};  ///< see `spawn_request::configuration`
+  bool can_read_configuration{true};  ///< whether the child could read `spawn_request::configuration`
   std::string warning{};              ///< for the caller to fill in
 };
 
 /// Starts a process and returns when its exec has succeeded. The process has a process group of its own, no controlling
 /// terminal, default signal handling, /dev/null as its input and no open file but the standard streams. The caller must
-/// reap it. After a failure no process is left. The error is `limit_exceeded` if none could be created, or else
-/// `unavailable` and names the step that failed. Any thread may call `spawn`.
+/// reap it. After a failure no process is left. The error is `limit_exceeded` if no process could be created. Otherwise
+/// it is `unavailable`, and names the step that failed. Any thread may call `spawn`.
 [[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
 
 }  // namespace muster::os

@@ -12,7 +12,7 @@
 namespace muster::os {
 namespace {
 
-/// The range is below the ephemeral ports, and below the node ports of Kubernetes.
+/// The range from which the node chooses ports. It is below both the ephemeral ports and Kubernetes' NodePort range.
 constexpr std::size_t first_chosen_port = 20'000;
 constexpr std::size_t chosen_ports = 10'000;
 

@@ -32,8 +32,8 @@ class start_records {
   void store(const std::string& server, const grid_node::start_facts& facts);
 
  private:
-  /// Replaces the port `own` unless it is set and free. `own` refers into `by_server_`, so the caller must hold the
-  /// lock.
+  /// Keeps the port `own` if it is nonzero and free, and otherwise replaces it with a free port. `own` points into
+  /// `by_server_`, so the caller must hold the lock.
   [[nodiscard]] result<void> renew(const std::string& server, std::uint16_t& own);
 
   const directory& record_dir_;

@@ -8,11 +8,13 @@
 
 namespace muster::os {
 
-/// One small file in which a node, an agent or a replica keeps state, in an envelope. One thread may save at a time.
+/// A small file in which a node, an agent or a replica keeps state, with a header and a checksum (see envelope.hpp).
+/// Only one thread may save at a time.
 struct state_file {
   std::filesystem::path path;
   envelope::bare_form bare_form{envelope::bare_form::binary};
-  /// For content that belongs to a grid: the id of the machine's database, or none while that is unknown.
+  /// Returns the id of the grid's database, so that `read` can reject a file of another grid. Returns none if the id is
+  /// unknown, or if the content is not tied to a grid.
   std::function<uuid()> database{[] { return uuid{}; }};
 
   /// Fails with `not_found` if the file is missing or belongs to another grid, with `io_error` if the read fails, or

@@ -15,7 +15,7 @@ enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
 
 /// A process has exited unexpectedly, or could not start.
 struct server_failure {
-  std::int64_t time_ms{0};  ///< 0: there has been none
+  std::int64_t time_ms{0};  ///< 0 if the server has never failed
   std::string cause{};
   std::string output{};  ///< the last lines of the server's journal or error output, if that is a file
 
@@ -29,7 +29,7 @@ struct server_condition {
   server_failure last_failure{};
   std::string install_failure{};
   std::string check_failure{};  ///< empty while the server passes its `Muster.Check`, or has none
-  bool is_withdrawn{false};     ///< see `withdraw_server`
+  bool is_withdrawn{false};     ///< temporarily out of its replica groups; see `withdraw_server`
   bool awaits_check{false};     ///< the server has a `Muster.Check`, and this process has not passed it yet
 
   friend bool operator==(const server_condition&, const server_condition&) = default;
@@ -44,7 +44,7 @@ inline constexpr std::string_view unusable_certificate_lead = "the certificate i
 /// The prefix of a certificate warning if a certificate of the chain has expired, or is not valid yet.
 inline constexpr std::string_view lapsed_certificate_lead = "new connections fail: ";
 
-/// Describes a node or a replica. A warning is one sentence, or empty.
+/// The version and the health warnings of a node or a replica. Each warning is one sentence, or empty.
 struct daemon_condition {
   std::string version{};
   std::string disk_warning{};
@@ -62,8 +62,8 @@ struct daemon_condition {
 struct node_condition {
   daemon_condition daemon{};
   bool is_drained{false};
-  /// Why this process has last rejected a reload. Only with `version_with_reload_refusal`; it ends the report, and is
-  /// left out if it is empty.
+  /// Why this process last rejected a reload. Requires `version_with_reload_refusal`. It is encoded as the last field
+  /// of the report, and omitted if empty.
   std::string reload_refusal{};
 
   friend bool operator==(const node_condition&, const node_condition&) = default;
@@ -72,12 +72,12 @@ struct node_condition {
 /// The port that the node has chosen for the server's last process; 0 if there is none.
 struct chosen_port {
   std::uint16_t number{0};
-  named_ports named{};  ///< they are sent with `report::has_ends`
+  named_ports named{};  ///< additional named ports; sent only if `report::has_ends` is set
 
   friend bool operator==(const chosen_port&, const chosen_port&) = default;
 };
 
-/// One sentence that tells why a passed check may mislead; empty if nothing suggests that.
+/// A one-sentence warning that the server may not work although it passed its health check. Empty if there is none.
 struct check_warning {
   std::string text{};
 
@@ -98,7 +98,7 @@ struct unplanned_ends {
 /// The total memory and CPU time of all processes of a server's current run.
 struct server_usage {
   std::int32_t pid{0};            ///< the server's process when this was measured
-  std::uint64_t memory_bytes{0};  ///< resident
+  std::uint64_t memory_bytes{0};  ///< resident set size
   std::uint64_t processor_ms{0};
 
   friend bool operator==(const server_usage&, const server_usage&) = default;

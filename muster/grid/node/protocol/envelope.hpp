@@ -6,8 +6,8 @@
 #include "muster/base/result.hpp"
 #include "muster/base/uuid.hpp"
 
-/// The bytes of each small state file: a format number, a database's id, the content and a checksum. See
-/// docs/reference/formats.md.
+/// The *envelope* is the common layout of all small state files: a format number, a database's id, the content and a
+/// checksum. See docs/reference/formats.md.
 namespace muster::envelope {
 
 /// Raise this number when any file changes so that the previous release cannot read it. The trial run before a reload
@@ -21,7 +21,7 @@ enum class bare_form : std::uint8_t {
 };
 
 struct opened {
-  uuid database{};  ///< none if the content belongs to no grid, or the file is bare
+  uuid database{};  ///< none if the content belongs to no grid, or the file has no envelope
   bytes content{};
   bool is_bare{false};
 };

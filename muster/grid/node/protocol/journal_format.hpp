@@ -18,7 +18,8 @@ struct journal_lead {
   bool continues_line{false};
 };
 
-/// Returns nothing unless the text begins with a lead.
+/// Parses the timestamp and the stream name at the start of a journal line. Returns nullopt if the text does not begin
+/// with them.
 [[nodiscard]] constexpr std::optional<journal_lead> read_journal_lead(std::string_view text) {
   if (text.size() < journal_lead_bytes) return std::nullopt;
   constexpr std::size_t time_bytes = journal_lead_bytes - std::string_view{" stderr "}.size();

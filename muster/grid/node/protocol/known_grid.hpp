@@ -13,15 +13,16 @@ namespace muster::node_protocol {
 
 /// When the node's servers have last changed.
 struct server_history {
-  std::map<std::string, std::uint64_t> changed_at{};  ///< for each server, the serial of the assignment with its plan
-  std::map<std::string, std::string> kept{};          ///< see `missing_changes::kept_servers`
+  /// For each server, the serial of the assignment that last changed its plan.
+  std::map<std::string, std::uint64_t> changed_at{};
+  std::map<std::string, std::string> kept{};  ///< see `missing_changes::kept_servers`
 
   friend bool operator==(const server_history&, const server_history&) = default;
 };
 
 /// The facts that a node remembers about a server, even if it does not store the plan.
 struct server_record {
-  std::uint64_t fingerprint{0};  ///< of the plan
+  std::uint64_t fingerprint{0};  ///< a hash of the server's plan
   server_names names{};
 
   friend bool operator==(const server_record&, const server_record&) = default;
@@ -31,8 +32,8 @@ struct server_record {
 /// `server_history`.
 struct grid_details {
   std::map<std::string, server_record> servers{};
-  std::uint64_t listing_term{0};              ///< of the master that has sent the last `member_list`
-  std::vector<std::string> unmet_replicas{};  ///< those of `known_grid::replicas` which that master has never listed
+  std::uint64_t listing_term{0};              ///< the term of the master that sent the last `member_list`
+  std::vector<std::string> unmet_replicas{};  ///< known replicas that the master of `listing_term` has never listed
 
   friend bool operator==(const grid_details&, const grid_details&) = default;
 };
@@ -43,7 +44,7 @@ struct known_grid {
   uuid database{};
   std::vector<std::string> configured{};  ///< "HOST:PORT" for each endpoint of the node's `Ice.Default.Locator`
   std::vector<member> replicas{};
-  known_history history{};                  ///< the latest history that the node's sources have sent
+  known_history history{};                  ///< the latest history from a replica that assigns this node's servers
   std::optional<server_history> servers{};  ///< nothing until the first assignment; release 0.4.0 stores none
   grid_details details{};
 

@@ -9,7 +9,7 @@
 
 namespace muster::node_protocol {
 
-/// The format is in docs/internals/protocols/nodes.md.
+/// Encodes a message. The format is in docs/internals/protocols/nodes.md.
 [[nodiscard]] bytes encode(const to_replica& message);
 [[nodiscard]] bytes encode(const to_node& message);
 

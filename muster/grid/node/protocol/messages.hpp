@@ -39,11 +39,11 @@ inline constexpr std::uint32_t version_with_members = 6;
 inline constexpr std::uint32_t version_with_witnesses = 6;
 /// From this version on, reports carry warnings about checks.
 inline constexpr std::uint32_t version_with_warnings = 6;
-/// From this version on, a node tells each replica of its `missing_changes`.
+/// From this version on, a node sends `missing_changes` to tell each replica which changes that replica lacks.
 inline constexpr std::uint32_t version_with_missing_changes = 7;
 inline constexpr std::uint32_t version_with_revocations = 7;
 inline constexpr std::uint32_t version_with_environment_files = 7;
-/// From this version on, `missing_changes` has the `server_names` of the kept servers.
+/// From this version on, `missing_changes` includes `kept_names`.
 inline constexpr std::uint32_t version_with_kept_names = 8;
 /// From this version on, an agent understands `agents::standing`.
 inline constexpr std::uint32_t version_with_standing = 8;
@@ -77,8 +77,8 @@ struct term_start {
   std::uint64_t number{0};
   uuid id{};
   std::uint64_t first_serial{0};
-  bool is_begun_by_copy{false};  ///< the term began on a restored or copied database, without force
-  bool is_replicated{false};     ///< two replicas hold one of its changes
+  bool is_begun_by_copy{false};  ///< a restored or cloned database began this term without `--force`
+  bool is_replicated{false};     ///< at least one change of this term has reached a second replica
 
   friend bool operator==(const term_start&, const term_start&) = default;
 };
@@ -139,10 +139,10 @@ struct server_status {
   duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
   duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
   std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
-  server_condition condition{};            ///< see `report::node`
-  chosen_port port{};                      ///< see `report::runs_programs`
-  check_warning warning{};                 ///< see `report::has_warnings`
-  unplanned_ends ends{};                   ///< see `report::has_ends`
+  server_condition condition{};            ///< sent only if `report::node` is set
+  chosen_port port{};                      ///< sent only if `report::runs_programs` is set
+  check_warning warning{};                 ///< sent only if `report::has_warnings` is set
+  unplanned_ends ends{};                   ///< sent only if `report::has_ends` is set
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -165,13 +165,17 @@ struct hello {
 /// replica treats the node as active.
 struct report {
   std::vector<server_status> servers{};
-  /// Only with `version_with_conditions`. If set, it is encoded after `servers`, followed by each server's `condition`.
+  /// The node's own condition. Requires `version_with_conditions`. If set, it is encoded after `servers`, followed by
+  /// each server's `condition`.
   std::optional<node_condition> node{};
-  /// Only with `version_with_agents`. If set, it is encoded next, followed by each server's `port`.
+  /// Whether the node may run programs. Requires `version_with_agents`. If set, it is encoded after the conditions,
+  /// followed by each server's `port`.
   std::optional<bool> runs_programs{};
-  /// Only with `version_with_warnings`. If true, it is encoded next, followed by each server's `warning`.
+  /// Whether the report includes each server's `warning`. Requires `version_with_warnings`. If true, the flag and the
+  /// warnings are encoded after the ports.
   bool has_warnings{false};
-  /// Only with `version_with_usage`. If true, it is encoded next, followed by each server's `ends`.
+  /// Whether the report includes each server's `ends` (unplanned exits). Requires `version_with_usage`. If true, the
+  /// flag and these values are encoded after the warnings.
   bool has_ends{false};
 };
 
@@ -217,7 +221,7 @@ struct agent_data {
 /// Reports a problem: the node has reached a replica of another grid, or a stale master or copy. The node tells that
 /// replica and those of its own grid, and repeats the message while the problem lasts. Needs `version_with_members`.
 struct complaint {
-  std::string text{};  ///< for the operator, with the remedy; empty if the cause has gone
+  std::string text{};  ///< describes the problem and its fix for the operator; empty clears the problem
 };
 
 /// The names under which clients find a server.
@@ -235,14 +239,14 @@ struct server_names {
 struct missing_changes {
   static constexpr std::size_t names_max = 20;
 
-  known_history history{};  ///< empty if the replica lacks neither a change nor the last term
-  /// The node's servers that the missing part of `history` has changed; at most `names_max`.
+  known_history history{};  ///< the node's history; empty if the replica has all its changes and its last term
+  /// The node's servers that are affected by the changes that the replica lacks; at most `names_max`.
   std::vector<std::string> changed_servers{};
-  /// The servers that the node keeps as a former master deployed them, although the current master lacks that change.
-  /// Maps each server's id to its application.
+  /// The servers for which the node keeps the version that a former master deployed, because the current master lacks
+  /// that change. Maps each server's id to its application.
   std::map<std::string, std::string> kept_servers{};
-  /// The names of each kept server, by server id. A stale replica of another term also gets those of all changed
-  /// servers. Only with `version_with_kept_names`; not encoded if empty.
+  /// The lookup names of each server in `kept_servers`, by server id. For a stale replica of another term, it also
+  /// covers all servers that the missing changes affect. Requires `version_with_kept_names`; not encoded if empty.
   std::map<std::string, server_names> kept_names{};
   /// The `fingerprint_of` the plan of each kept server that is in `kept_names`. It shows the master whether a
   /// deployment would restart that server. Only with `version_with_kept_fingerprints`; not encoded if empty.
@@ -280,7 +284,7 @@ struct replica_status {
   bool is_master{false};
   position log_position{};
   std::vector<replica_address> replicas{};  ///< the active replicas
-  std::vector<term_start> terms{};          ///< only with `version_with_members`; left out if it is empty
+  std::vector<term_start> terms{};  ///< the database's terms; requires `version_with_members`, and is omitted if empty
 };
 
 struct welcome {
@@ -290,7 +294,7 @@ struct welcome {
   replica_status status{};
 };
 
-/// Sent at least three times per session timeout, and at least every 5 s.
+/// The replica's heartbeat. Sent at least three times per session timeout, and at least every 5 s.
 struct ping {
   position log_position{};
 };
@@ -327,10 +331,11 @@ struct removal_notice {
 struct update_notice {
   static constexpr std::uint32_t since_version = version_with_restarts;
 
-  std::vector<std::string> live{};  ///< these keep running if only their properties change, and get the new values
-  /// The node checks these even if their plans have not changed, and reports all that does not match the plan. It
-  /// repeats a failed installation or delivery. Unless a server is also `live`, the node restarts a process that was
-  /// started with other properties.
+  /// Servers that get changed properties without a restart, provided that nothing else in their plans changes.
+  std::vector<std::string> live{};
+  /// Servers that the node must check even if their plans have not changed. The node retries a failed installation or
+  /// property delivery, and reports any remaining mismatch. It also restarts a process that was started with different
+  /// properties, unless the server is in `live`.
   std::vector<std::string> reviewed{};
 };
 
@@ -341,31 +346,32 @@ struct activate_adapter {
   std::string adapter{};
 };
 
-/// Answered when the server is active. Fails with `conflict` if it is already active, with `unavailable` if it cannot
-/// start, or with `timed_out`.
+/// Starts a server. Answered when the server is active. Fails with `conflict` if it is already active, with
+/// `unavailable` if it cannot start, or with `timed_out`.
 struct start_server {
   std::string server{};
 };
 
-/// Answered when the process has ended. Fails with `conflict` if the server does not run.
+/// Stops a server. Answered when the process has exited. Fails with `conflict` if the server is not running.
 struct stop_server {
   std::string server{};
 };
 
-/// Fails with `invalid_argument` if no signal has this name or number.
+/// Sends a signal to a server. Fails with `invalid_argument` if no signal has this name or number.
 struct signal_server {
   std::string server{};
   std::string signal{};
 };
 
-/// Answered when the node has stored the setting.
+/// Enables or disables a server. Answered when the node has stored the setting.
 struct enable_server {
   std::string server{};
   bool is_enabled{true};
 };
 
-/// A null proxy removes the registration. Fails with `already_exists` if the server is active and has registered the
-/// adapter with other endpoints. IceGrid.Node.AllowEndpointsOverride turns that check off.
+/// Registers an adapter's endpoints. A null proxy removes the registration. Fails with `already_exists` if the server
+/// is active and has registered the adapter with other endpoints. IceGrid.Node.AllowEndpointsOverride turns that check
+/// off.
 struct register_adapter {
   std::string server{};  ///< if empty, the node looks for a running server that has this adapter
   std::string adapter{};
@@ -381,7 +387,7 @@ struct register_process {
 /// The node immediately sends a `pong` with its current load, and then the `reply`.
 struct ping_node {};
 
-/// Answered immediately, without waiting for the node's servers to stop.
+/// Shuts the node down. Answered immediately, without waiting for the node's servers to stop.
 struct shut_down_node {};
 
 /// Reads a file or calls an admin facet; the reply has an `inspection_result`. This command never starts a server.
@@ -390,28 +396,30 @@ struct inspect {
   inspection content{};
 };
 
-/// A *drained* node reports all its servers as disabled, and stops them `delay` later. Answered when the node has
-/// stored the setting. Needs `version_with_conditions`.
+/// Drains or resumes the node. A *drained* node reports all its servers as disabled, and stops them `delay` later.
+/// Answered when the node has stored the setting. Needs `version_with_conditions`.
 struct drain_node {
   bool is_drained{true};
   duration delay{};
 };
 
-/// *Withdraws* a server: its groups use it only as a last resort. Answered after `delay`, or at once if the server is
-/// not running. The withdrawal ends with a successful `prove_server`, or else expires. Needs `version_with_conditions`.
+/// Takes a server out of load balancing: its replica groups use it only as a last resort. Answered after `delay`, or at
+/// once if the server is not running. The withdrawal ends with a successful `prove_server`, or else expires. Needs
+/// `version_with_conditions`.
 struct withdraw_server {
   std::string server{};
   duration delay{};
 };
 
-/// Starts the server unless it is disabled, and withdraws it until it has been active for a second and passes its
-/// check. Answered then, or with `unavailable` at its first failure. Needs `version_with_conditions`.
+/// Verifies that a server is healthy, and starts it first unless it is disabled. The server stays out of load balancing
+/// until it has been active for a second and passes its health check. The node answers at that point, or with
+/// `unavailable` at the server's first failure. Needs `version_with_conditions`.
 struct prove_server {
   std::string server{};
 };
 
-/// Fails if the node can tell that a start with this plan would fail. It changes nothing, and the node need not have
-/// the server yet. Needs `version_with_start_checks`.
+/// Requests a preflight check. Fails if the node can tell that a start with this plan would fail. It changes nothing,
+/// and the node need not have the server yet. Needs `version_with_start_checks`.
 struct check_start {
   descriptor::server_plan plan{};
 };
@@ -432,9 +440,9 @@ struct member_list {
   std::vector<member> replicas{};
 };
 
-/// Says more about the servers of the next assignment. Needs `version_with_members`.
+/// Carries additional data about the servers of the next assignment. Needs `version_with_members`.
 struct server_notice {
-  std::vector<catalog::encoded_proxy> objects{};  ///< their well-known objects, and those of their groups
+  std::vector<catalog::encoded_proxy> objects{};  ///< the well-known objects of the servers and their replica groups
   std::vector<std::string> disabled{};            ///< servers that were disabled in IceGrid; the node disables them too
 };
 

@@ -12,9 +12,10 @@ namespace muster::node_protocol {
 struct running_server {
   std::uint32_t format{1};
   descriptor::server_plan started_plan{};
-  descriptor::server_plan running_plan{};                    ///< the one whose properties were last sent
-  std::vector<descriptor::communicator_plan> undelivered{};  ///< unconfirmed properties; `service` names the facet
-  std::uint64_t assigned_properties{0};                      ///< `hash_of_properties` before the node added its own
+  descriptor::server_plan running_plan{};  ///< the plan whose properties were last sent to the process
+  /// The properties that the process has not confirmed yet. Here `service` holds the name of the admin facet.
+  std::vector<descriptor::communicator_plan> undelivered{};
+  std::uint64_t assigned_properties{0};  ///< `hash_of_properties` of the plan without the node's own properties
   catalog::encoded_proxy process{};
   std::vector<active_adapter> adapters{};
   std::int64_t started_at_ms{0};

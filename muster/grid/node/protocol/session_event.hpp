@@ -14,7 +14,7 @@ inline constexpr duration replica_silence_max = std::chrono::milliseconds{2800};
 /// An event of the session that carries `agent_data`. It goes to the agent, or to the replica's code for agents.
 struct session_event {
   enum class kind : std::uint8_t {
-    opened,      ///< only at the node
+    opened,      ///< the session has opened; reported only at the node
     data,        ///< `content` has arrived
     silent,      ///< the other side has missed its pings
     responsive,  ///< the other side responds again after a silence
@@ -27,7 +27,7 @@ struct session_event {
   link_id link{};      ///< at a replica, it is set only with `data`
   std::string peer{};  ///< the name of the other side; at a node, it is set only with `opened`
   bytes content{};
-  std::uint32_t version{0};  ///< of the session's protocol; it is set only with `opened`, and at a replica with `data`
+  std::uint32_t version{0};  ///< the protocol version; set only with `opened`, and at a replica with `data`
 };
 
 }  // namespace muster::node_protocol

@@ -12,7 +12,7 @@ namespace muster::node_protocol {
 struct stored_plans {
   std::uint32_t format{1};
   uuid database{};
-  std::vector<descriptor::server_plan> servers{};  ///< as a replica has assigned them
+  std::vector<descriptor::server_plan> servers{};  ///< the plans as a replica sent them
 };
 
 }  // namespace muster::node_protocol
