@@ -125,7 +125,10 @@ result<void> apply_external(service_tables& stored, const deregister_external& e
   const auto is_named = [&](const registration& record) { return record.instance.id == edit.instance; };
   const bool was_there =
       edit.instance.empty() ? remove_check_from(listing, edit.check) : std::erase_if(listing.instances, is_named) != 0;
-  if (!was_there) return fail(errc::not_found, "node '{}' has no such instance or check", edit.host);
+  if (!was_there) {
+    return fail(errc::not_found, "node '{}' has no such instance or check: '{}'", edit.host,
+                edit.instance.empty() ? edit.check : edit.instance);
+  }
   const stored_host entry{hosted_of(std::move(listing)), existing->row_key};
   rows.push_back(row_of(entry));
   stored.external_hosts.put(edit.host, entry);

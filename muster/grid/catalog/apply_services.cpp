@@ -125,7 +125,8 @@ struct service_applier {
     const bool is_withdrawn = stored.withdrawals.find(edit.id) != nullptr;
     if (checked == nullptr || !std::ranges::equal(checked->proxy(), edit.proxy) ||
         is_withdrawn == (edit.verdict == adapter_verdict::dead)) {
-      return fail(errc::conflict, "adapter '{}' has changed since its check", edit.id);
+      return fail(errc::conflict, "adapter '{}' has changed since its health check, so the check's result is ignored",
+                  edit.id);
     }
     end_withdrawal(current, edit.id, rows);
     if (edit.verdict == adapter_verdict::dead) {

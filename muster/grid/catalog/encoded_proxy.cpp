@@ -99,7 +99,7 @@ result<proxy_view> parse_front(byte_view& input) {
     if (view.endpoint_count == 0) view.adapter_id = reader.string();
   }
   if (reader.failed()) {
-    return fail(errc::corrupt, "{} bytes are not, or do not begin with, an encoded proxy", input.size());
+    return fail(errc::corrupt, "cannot decode a proxy: the input of {} bytes is malformed or truncated", input.size());
   }
   view.encoded = read_since(input, reader);
   input = reader.rest();

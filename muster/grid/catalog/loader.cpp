@@ -22,7 +22,10 @@ namespace {
   if (!parsed) return fail(parsed.error());
   state_editor editor{loaded};
   const auto replaced = editor.put_object(object::make(editor.intern_type(parsed->type), parsed->proxy, key));
-  if (replaced != nullptr) return fail(errc::corrupt, "object `{}' already exists", to_text(replaced->identity()));
+  if (replaced != nullptr) {
+    return fail(errc::corrupt, "object `{}' already exists in another row, so the data is corrupt",
+                to_text(replaced->identity()));
+  }
   return {};
 }
 
@@ -31,7 +34,9 @@ namespace {
   if (!parsed) return fail(parsed.error());
   const auto replaced =
       state_editor{loaded}.put_adapter(adapter::make(parsed->id, parsed->replica_group, parsed->proxy, key));
-  if (replaced != nullptr) return fail(errc::corrupt, "adapter `{}' already exists", parsed->id);
+  if (replaced != nullptr) {
+    return fail(errc::corrupt, "adapter `{}' already exists in another row, so the data is corrupt", parsed->id);
+  }
   return {};
 }
 
@@ -39,7 +44,8 @@ namespace {
   auto parsed = decode_registration(value);
   if (!parsed) return fail(parsed.error());
   if (loaded.find_instance(parsed->instance.id) != nullptr) {
-    return fail(errc::corrupt, "instance `{}' already exists", parsed->instance.id);
+    return fail(errc::corrupt, "instance `{}' already exists in another row, so the data is corrupt",
+                parsed->instance.id);
   }
   loaded.put({std::make_shared<const registration>(*std::move(parsed)), key});
   return {};
@@ -94,7 +100,8 @@ result<state> loader::finish() {
     const auto& [info, strategy] = stored;
     const auto& name = info->descriptor.name;
     if (!names.insert(name).second) {
-      return fail(errc::corrupt, "table {}, key {}: application `{}' already exists",
+      return fail(errc::corrupt,
+                  "table {}, key {}: application `{}' already exists in another row, so the data is corrupt",
                   static_cast<int>(table::applications), key, name);
     }
     const auto& rolling = rollouts_[key];

@@ -23,7 +23,8 @@ result<void> check_command(const std::vector<std::string>& command) {
     return {};
   }
   return fail(errc::invalid_argument,
-              "a script needs a program, and its arguments may have at most {} bytes and no NUL", request_bytes_max);
+              "a script check needs a program, and its arguments may have at most {} bytes and no NUL character",
+              request_bytes_max);
 }
 
 result<void> check_request(const check_definition& check) {
@@ -57,7 +58,8 @@ result<void> check_one(const service_check& whole, std::string_view instance_id)
   if (auto valid = check_line("a check's id", check.id, check_name_bytes_max); !valid) return valid;
   if (auto valid = check_line("a check's name", check.name, check_name_bytes_max); !valid) return valid;
   if (check.notes != to_check_output(check.notes) || whole.last.output != to_check_output(whole.last.output)) {
-    return fail(errc::invalid_argument, "notes, reasons and output may have at most {} bytes of UTF-8",
+    return fail(errc::invalid_argument,
+                "a check's notes and output, and a reason for maintenance, may each have at most {} bytes of UTF-8",
                 check_output_bytes_max);
   }
   if (is_maintenance || check.kind == check_kind::external) return {};

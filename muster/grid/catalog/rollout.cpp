@@ -112,7 +112,9 @@ result<void> check_can_roll(const descriptor::contents& before, const descriptor
   for (const auto& [name, holder] : holders_in(before)) {
     const auto found = new_holders.find(name);
     if (found == new_holders.end() || found->second == holder) continue;
-    return fail(errc::conflict, "this update cannot roll out one server at a time, because {} moves from {} to {}",
+    return fail(errc::conflict,
+                "this update cannot roll out one server at a time, because {} moves from {} to {}; use `muster app "
+                "sync` without --rolling",
                 name, holder, found->second);
   }
   return {};

@@ -72,7 +72,8 @@ TEST(a_rollout, cannot_pass_an_adapter_to_another_server) {
   const auto checked = check_can_roll(before, descriptor::expand_application(*renamed));
   ASSERT_FALSE(checked);
   EXPECT_EQ(checked.error().message,
-            "this update cannot roll out one server at a time, because the id 'a' moves from server 'a' to server 'b'");
+            "this update cannot roll out one server at a time, because the id 'a' moves from server 'a' to server 'b'; "
+            "use `muster app sync` without --rolling");
 }
 
 }  // namespace

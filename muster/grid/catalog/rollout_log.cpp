@@ -120,6 +120,7 @@ void end_record(rollout_log& log, const application& before, const application& 
                            descriptor::encode(after.info->descriptor) == descriptor::encode(*before.rollout->target);
   record->stage = is_complete ? rollout_stage::complete : rollout_stage::failed;
   if (!is_complete && record->failure.empty()) {
+    // Do not reword this text. Each replica generates and stores it, so all releases must produce the same bytes.
     record->failure = fmt::format("'{}' has ended it with another change", after.info->updateUser);
   }
   if (is_complete && record->was_taken_over) record->replaced = descriptor::encode(before.info->descriptor);

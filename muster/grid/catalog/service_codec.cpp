@@ -134,7 +134,9 @@ result<registration> decode_registration(byte_view input) {
   return decode_versioned<registration>("an instance of a service", input, service_format::third);
 }
 
-result<withdrawal> decode_withdrawal(byte_view input) { return decode_versioned<withdrawal>("a withdrawal", input); }
+result<withdrawal> decode_withdrawal(byte_view input) {
+  return decode_versioned<withdrawal>("the record of an unreachable adapter", input);
+}
 
 result<change_services> decode_edit(byte_view input) {
   return decode_versioned<change_services>("a change of services", input);

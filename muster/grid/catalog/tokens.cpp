@@ -44,7 +44,10 @@ result<void> apply_token(token_map& stored, const put_token& change, std::uint64
   if (stored.get(token.hash) != nullptr || find_token_named(stored, token.name) != nullptr) {
     return fail(errc::already_exists, "a token named '{}' exists already", token.name);
   }
-  if (stored.size() >= tokens_max) return fail(errc::limit_exceeded, "a grid holds at most {} tokens", tokens_max);
+  if (stored.size() >= tokens_max) {
+    return fail(errc::limit_exceeded, "a grid holds at most {} tokens; remove unused ones with `muster token remove`",
+                tokens_max);
+  }
   const stored_token entry{token, serial};
   rows.push_back(row_of(entry));
   stored.put(token.hash, entry);
@@ -53,7 +56,7 @@ result<void> apply_token(token_map& stored, const put_token& change, std::uint64
 
 result<void> apply_token(token_map& stored, const remove_token& change, std::vector<row>& rows) {
   const auto* found = find_token_named(stored, change.name);
-  if (found == nullptr) return fail(errc::not_found, "no token is named '{}'", change.name);
+  if (found == nullptr) return fail(errc::not_found, "no token is named '{}'; see `muster token list`", change.name);
   rows.push_back(erasure_row(table::tokens, found->row_key));
   stored.erase(std::string{found->content.hash});
   return {};

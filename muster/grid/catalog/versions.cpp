@@ -93,15 +93,16 @@ row row_of(const former_version& record) {
 result<former_version> read_version_row(std::uint64_t key, byte_view value) {
   byte_reader in{value};
   if (const auto format = in.u8(); !in.failed() && format != version_row_format) {
-    return fail(errc::incompatible,
-                "a former version has format {}, but this version supports only format {}; upgrade Muster", format,
-                version_row_format);
+    return fail(
+        errc::incompatible,
+        "an entry in an application's history has format {}, but this version supports only format {}; upgrade Muster",
+        format, version_row_format);
   }
   const auto read_stamp = [&] { return edit_stamp{static_cast<std::int64_t>(in.u64()), std::string{in.string()}}; };
   former_version out{key, in.u64(), in.u64(), read_stamp(), read_stamp()};
   const auto encoded = in.blob();
   out.descriptor.assign(encoded.begin(), encoded.end());
-  return in.finish("a former version").map([&] { return std::move(out); });
+  return in.finish("an entry in an application's history").map([&] { return std::move(out); });
 }
 
 }  // namespace muster::catalog

@@ -96,7 +96,7 @@ class message_streams::parts {
                             .with("consequence", "messages with proxies or instances of Slice classes are dropped")
                             .with("message",
                                   "Ice cannot start, so this node drops messages with proxies or instances of Slice "
-                                  "classes; correct the Ice properties, and restart it"));
+                                  "classes; correct the Ice properties, and restart the node"));
       return nullptr;
     }
   }

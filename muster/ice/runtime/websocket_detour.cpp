@@ -64,7 +64,7 @@ class websocket_detour final : public cluster::transport {
                        .with("why", made.error().message)
                        .with("message",
                              "Ice's transport cannot start, so this node cannot reach members that use ws or wss; "
-                             "correct the Ice properties, and restart it"));
+                             "correct the Ice properties, and restart the node"));
       }
     }
     return detour_ ? *detour_ : *own_;

@@ -44,7 +44,10 @@ result<void> check_port_names(const port_names& names) {
       return fail(errc::invalid_argument, "a port's name must have 1 to 63 letters, digits, - or _");
     }
     if (variables.insert(port_variable(name)).second) continue;
-    return fail(errc::invalid_argument, "the port name '{}' is reserved, or too similar to another one", name);
+    return fail(errc::invalid_argument,
+                "the port name '{}' is reserved, or too similar to another one: both would set the variable {}; choose "
+                "another name",
+                name, port_variable(name));
   }
   return {};
 }

@@ -17,7 +17,8 @@ void check_definitions(const descriptor_scope& application, std::string_view kin
     const descriptor_scope scope{application, kind, name};
     if (name.empty()) scope.refuse_value("id", "empty string");
     if (dynamic_cast<const Body*>(definition.descriptor.get()) == nullptr) {
-      scope.refuse("its body is missing or of another kind");
+      scope.refuse(
+          "its body is missing or of another kind; a server template needs a server, and a service template a service");
     }
     std::set<std::string_view> parameter_names;
     for (const auto& parameter : definition.parameters) {

@@ -132,7 +132,8 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
   }
   for (const adapter_data& adapter : data.adapters) {
     const bool is_new = out.state.find_adapter(adapter.id) == nullptr;
-    const auto proxy = is_new ? codec.read(adapter.proxy) : fail(errc::already_exists, "it appears twice");
+    const auto proxy =
+        is_new ? codec.read(adapter.proxy) : fail(errc::already_exists, "it appears twice in the imported data");
     const auto added =
         proxy ? add_entry(catalog::set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
     if (!added) out.skipped.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));
@@ -142,7 +143,7 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
     const bool is_new = out.state.services().find_instance(id) == nullptr;
     const auto added =
         is_new ? add_entry(catalog::change_services{service.since_ms, catalog::register_instance{service}}, out)
-               : fail(errc::already_exists, "it appears twice");
+               : fail(errc::already_exists, "it appears twice in the imported data");
     if (!added) out.skipped.push_back(fmt::format("instance '{}': {}", id, added.error().message));
   }
   for (const catalog::host_listing& listing : data.external_hosts) {

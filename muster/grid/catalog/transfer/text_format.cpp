@@ -116,7 +116,7 @@ class json_reader {
       // `members_of` gives const references, but the record itself is not const, so the cast is safe.
       read(*value, const_cast<Member&>(to), member_path(path, name));
     } else if (std::same_as<Member, bool>) {
-      refuse(member_path(path, name), "it is missing; it must be true or false");
+      refuse(member_path(path, name), "this member is missing; it must be true or false");
     }
   }
 
@@ -206,10 +206,14 @@ result<registry_data> from_text(std::string_view text) {
   const auto document = parse_document(text);
   if (!document) return fail(document.error());
   if (!member_equals(*document, "format", format_name)) {
-    return fail(errc::invalid_argument, R"(it is not a muster export, which must have "format": "{}")", format_name);
+    return fail(errc::invalid_argument, R"(the file is not a muster export, which must have "format": "{}")",
+                format_name);
   }
   if (!member_equals(*document, "version", text_format_version)) {
-    return fail(errc::incompatible, ".version: this program reads only version {} of the format", text_format_version);
+    return fail(
+        errc::incompatible,
+        ".version: this program reads only version {} of the format; upgrade Muster if a later release wrote the file",
+        text_format_version);
   }
   if (const auto valid_bytes = utf8_prefix_length(text);
       valid_bytes != text.size() && !member_equals(*document, "rawBytes", /*expected=*/true)) {

@@ -64,8 +64,10 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const admin_client::
                 "the connection to the registry was lost, so the change may or may not be stored; a registry also "
                 "closes the connection if the application is larger than its Ice.MessageSizeMax");
   } catch (const Ice::InvocationTimeoutException&) {
-    return fail(errc::outcome_unknown, "the registry did not answer in {} s, so the change may or may not be stored",
-                deployment_timeout_ms / 1000);
+    return fail(
+        errc::outcome_unknown,
+        "the registry did not answer in {} s, so the change may or may not be stored; check with `muster app describe`",
+        deployment_timeout_ms / 1000);
   } catch (const Ice::Exception&) {
     return fail(admin_call_error());
   }
@@ -206,7 +208,7 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
   } catch (const Ice::Exception&) {
     const auto cause = explain_unreachable(std::current_exception());
     if (cause.code == errc::unavailable && finder.locator_still_answers()) {
-      return fail_as_missing("the locator answers, but not the address that it publishes for that replica");
+      return fail_as_missing("the locator answers, but the replica does not answer at its published address");
     }
     return fail(cause.code, "{} cannot be reached at the locator '{}': {}", peer,
                 communicator->getProperties()->getPropertyWithDefault("Ice.Default.Locator", locator->ice_toString()),

@@ -24,7 +24,8 @@ void admin_router::waiting_calls::add(const Ice::Identity& target) {
   const auto limit_exception = [](std::size_t count, std::string_view targets) {
     return Ice::UnknownException{
         __FILE__, __LINE__,
-        fmt::format("{} calls from this client or router to {} are already waiting", count, targets)};
+        fmt::format("{} calls from this client or router to {} are already waiting for a reply; try again later", count,
+                    targets)};
   };
   const std::lock_guard lock{mutex_};
   if (total_ == waiting_calls_max) throw limit_exception(total_, "administrative objects");

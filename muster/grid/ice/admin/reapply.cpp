@@ -33,8 +33,8 @@ class change_applier {
     if (services != nullptr && !std::holds_alternative<catalog::report_check>(services->edit) &&
         !std::holds_alternative<catalog::judge_adapter>(services->edit)) {
       return fail(errc::unsupported,
-                  "this service change cannot be reapplied, because it depends on its caller's address; that caller "
-                  "must repeat it");
+                  "this service change cannot be reapplied, because it depends on the address of the program that made "
+                  "it; that program must repeat it");
     }
     if (std::holds_alternative<catalog::put_token>(change) || std::holds_alternative<catalog::remove_token>(change)) {
       return fail(errc::unsupported,

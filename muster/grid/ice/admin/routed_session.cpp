@@ -130,7 +130,9 @@ void routed_session::enable_filters(session::filter_entries permanent_entries) {
   if (!control_) {
     ports_.log.write(event{severity::warning, "router_without_filters"}
                          .with("user", user_)
-                         .with("message", "this session is not filtered; set Glacier2.Server.Endpoints at its router"));
+                         .with("message",
+                               "the registry cannot set the Glacier2 router's filters, so this session is not "
+                               "filtered; set Glacier2.Server.Endpoints at its router"));
     return;
   }
   filter_updates::ports filter_ports{

@@ -218,7 +218,8 @@ result<Glacier2::SSLInfo> ssl_info_of(const Ice::ConnectionPtr& connection) {
     if (!is_secure) return fail(errc::unsupported, "not ssl connection");
     return out;
   } catch (const Ice::Exception&) {
-    return fail(errc::unavailable, "the connection is gone: {}", to_text(std::current_exception()));
+    return fail(errc::unavailable, "the client's connection closed before its TLS details could be read: {}",
+                to_text(std::current_exception()));
   }
 }
 

@@ -22,9 +22,10 @@ error explain_unreachable(const std::exception_ptr& exception) {
     return {errc::unavailable, fmt::format("the host name '{}' cannot be resolved; check its spelling", failure.host)};
   } catch (const Ice::TimeoutException&) {
     return {errc::unavailable,
-            "it does not answer in time; check its host and port, whether it needs ssl, and firewalls"};
+            "the registry does not answer in time; check its host and port, whether it needs ssl, and firewalls"};
   } catch (const Ice::NoEndpointException&) {
-    return {errc::unavailable, "it has no usable endpoint; give one, as in INSTANCE/Locator:tcp -h HOST -p 4061"};
+    return {errc::unavailable,
+            "the proxy has no usable endpoint; give one, as in INSTANCE/Locator:tcp -h HOST -p 4061"};
   } catch (const Ice::RequestFailedException& failure) {
     return {errc::unavailable,
             fmt::format("that port does not serve '{}'; use the registry's IceGrid.InstanceName and its client port",
@@ -33,7 +34,7 @@ error explain_unreachable(const std::exception_ptr& exception) {
     return {errc::permission_denied,
             fmt::format("TLS failed ({}); check IceSSL.CAs and the certificates", to_one_line(failure.reason))};
   } catch (const Ice::CloseConnectionException&) {
-    return {errc::unavailable, "it is shutting down; try again"};
+    return {errc::unavailable, "the registry is shutting down; try again"};
   } catch (const Ice::ProtocolException& failure) {
     if (failure.reason.find("alert") != std::string::npos || failure.reason.find("certificate") != std::string::npos) {
       return {errc::permission_denied, "TLS refused a certificate; check IceSSL.CAs and IceSSL.CertFile"};

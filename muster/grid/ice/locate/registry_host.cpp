@@ -211,7 +211,7 @@ void registry_host::exit_unless_closed() {
     // `close` was called meanwhile.
   } catch (const Ice::CommunicatorDestroyedException&) {
   } catch (const Ice::Exception&) {
-    on_exit_required(fmt::format("the replica cannot be opened to clients: {}", to_text(std::current_exception())));
+    on_exit_required(fmt::format("the replica cannot start serving clients: {}", to_text(std::current_exception())));
   }
 }
 
@@ -248,7 +248,7 @@ result<void> registry_host::make_adapters() {
   const std::lock_guard lock{mutex_};
   if (is_closed_) {
     for (const auto& unused : {*client, *server, *session_manager, *admin_session_manager}) destroy(unused);
-    return fail(errc::unavailable, "the replica was closed while it was opening its adapters");
+    return fail(errc::unavailable, "the replica was shut down while it was opening its ports");
   }
   client_ = *std::move(client);
   server_ = *std::move(server);

@@ -126,7 +126,7 @@ void import_keeper::keep_following() {
     try {
       if (reads) outcome = read_icegrid(next);
     } catch (const Ice::Exception&) {
-      outcome = fail(errc::unavailable, "IceGrid cannot be read: {}", to_text(std::current_exception()));
+      outcome = fail(errc::unavailable, "IceGrid's registry cannot be read: {}", to_text(std::current_exception()));
     }
     if (is_stopping_) return;  // discard the result, because the shutdown may have interrupted the read
     if (!outcome) session_.reset();

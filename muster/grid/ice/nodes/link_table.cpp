@@ -84,7 +84,10 @@ void link_table::add(link_id id, const Ice::ConnectionPtr& connection) {
 void link_table::send(link_id id, byte_view message) {
   const auto target = find(id);
   if (!target || target->is_closing) return;
-  if (target->unsent_bytes > message_bytes_max) return close(id, "the peer does not read its messages");
+  if (target->unsent_bytes > message_bytes_max) {
+    return close(
+        id, "the peer does not read its messages, so the send queue is full; check whether it hangs or is overloaded");
+  }
   try {
     while (!message.empty()) {
       const auto fragment = message.first(std::min(message.size(), fragment_bytes_max));

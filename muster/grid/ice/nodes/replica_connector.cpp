@@ -37,7 +37,8 @@ void replica_connector::open(const grid_node::new_link& request) {
   const auto internal_proxy = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
   if (internal_proxy->ice_getEndpoints().empty()) {
     return handlers_.closed(link,
-                            "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS");
+                            "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS; "
+                            "add an ssl endpoint to the replica's IceGrid.Registry.Internal.Endpoints");
   }
   {
     const std::lock_guard lock{mutex_};

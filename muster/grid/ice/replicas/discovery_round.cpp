@@ -252,7 +252,7 @@ void replica_transport::discovery_round::send_question(pending_question question
   }
   // Record a provisional failure. It is logged if the next round begins before the answer arrives.
   update([&] {
-    ledger_.handle_replica_failure(question.key, {question.address, "it is connected, but has not answered"});
+    ledger_.handle_replica_failure(question.key, {question.address, "the replica is connected, but has not answered"});
   });
   if (!transport_->expect_answer(*link, question_.round, question)) return handle_closed(question);
   const auto remote = link->remote()->ice_invocationTimeout(timeout_ms_);
@@ -331,9 +331,10 @@ std::shared_ptr<Ice::ObjectPrx> replica_transport::discovery_round::apply_tls_re
   // Warn if no endpoint is left, but not if a `reported` locator named the replica. A trusted locator may name the
   // same replica, which is then contacted after all.
   if (origin != source::reported && secure->ice_getEndpoints().empty() && !other->ice_getEndpoints().empty()) {
-    log_once(passed_over(), other->ice_getEndpoints().front()->toString(),
-             "it has no internal endpoint with TLS; this replica has only such endpoints, so it contacts replicas "
-             "without TLS only if a configured locator with TLS names them");
+    log_once(
+        passed_over(), other->ice_getEndpoints().front()->toString(),
+        "that replica is skipped, because it has no internal endpoint with TLS and this replica uses only TLS; add an "
+        "ssl endpoint to its IceGrid.Registry.Internal.Endpoints, or list its locator with ssl in Ice.Default.Locator");
   }
   return secure;
 }
@@ -361,7 +362,7 @@ void replica_transport::discovery_round::log_if_lasting(const failed_attempt& at
     log_once(passed_over(), attempt.address.text(), attempt.reason());
   } else if (uses_tls && is_one_of<Ice::ConnectionLostException>(attempt.cause)) {
     log_once(passed_over(), attempt.address.text(),
-             "it closed the connection immediately; it probably does not accept this replica's certificate");
+             "the peer closed the connection immediately; it probably does not accept this replica's certificate");
   }
 }
 

@@ -20,7 +20,10 @@ constexpr int inspection_timeout_ms = 10'000;
 result<node_protocol::inspection_result> decode_inspection_result(byte_view encoded) {
   auto message = node_protocol::decode_to_replica(encoded);
   auto* reply = message ? std::get_if<node_protocol::reply>(&*message) : nullptr;
-  if (reply == nullptr) return fail(errc::outcome_unknown, "the replica's answer cannot be read");
+  if (reply == nullptr) {
+    return fail(errc::outcome_unknown,
+                "the replica's answer cannot be read; compare the replicas' versions in `muster replicas list`");
+  }
   if (reply->failure) return fail(*reply->failure);
   return std::move(reply->content);
 }
@@ -30,7 +33,9 @@ result<node_protocol::inspection_result> decode_inspection_result(byte_view enco
 void replica_transport::inspect(replication::peer_id slave, const node_protocol::inspection& request,
                                 const node_protocol::inspection_done& done) {
   const auto link = find(slave);
-  if (!link) return done(fail(errc::outcome_unknown, "the connection to the replica is gone"));
+  if (!link) {
+    return done(fail(errc::outcome_unknown, "the connection to the replica was lost; see `muster replicas list`"));
+  }
   const auto encoded = node_protocol::encode_inspection(request);
   if (encoded.size() > inspection_bytes_max) {
     return done(

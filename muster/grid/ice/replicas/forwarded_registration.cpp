@@ -58,7 +58,8 @@ registry::registration_outcome to_outcome(const std::exception_ptr& exception) {
   } catch (const Muster::RegistrationRefused& refusal) {
     return refuse(to_failure(refusal.failure), refusal.reason);
   } catch (const Ice::InvocationTimeoutException&) {
-    return refuse(registration_failure::outcome_unknown, "the master did not answer in time");
+    return refuse(registration_failure::outcome_unknown,
+                  "the master did not answer in time, so the registration may or may not be stored");
   } catch (const Ice::LocalException& local_exception) {
     return refuse(registration_failure::outcome_unknown,
                   fmt::format("the connection to the master broke before it answered ({})", local_exception.ice_id()));

@@ -165,7 +165,8 @@ void replica_transport::forward(replication::peer_id master, registry::registrat
   const auto link = find(master);
   if (!link) {
     done(tl::unexpected<registry::registration_refusal>{
-        {registry::registration_failure::unavailable, "the connection to the master is gone"}});
+        {registry::registration_failure::unavailable,
+         "the registration cannot be forwarded, because the connection to the master was lost; see `muster status`"}});
     return;
   }
   const auto shared_done = std::make_shared<registry::registration_done>(std::move(done));

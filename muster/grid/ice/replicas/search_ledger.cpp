@@ -20,7 +20,9 @@ std::optional<std::size_t> search_ledger::add_locator(const peer_address& addres
   }
   if (way.is_listed) {
     locators_.push_back(
-        {address, is_configured, way, std::nullopt, failure{address.text(), "there are too many addresses"}});
+        {address, is_configured, way, std::nullopt,
+         failure{address.text(),
+                 "this address was not tried, because the search for replicas found too many addresses"}});
   }
   return std::nullopt;
 }

@@ -35,7 +35,7 @@ constexpr std::string_view standalone_declaration = "<?xml version='1.0' standal
 std::string explain_invalid_token(std::string_view before, std::string_view rest) {
   const std::size_t last_delimiter = before.find_last_of("&;<>\"' \t\r\n");
   if (last_delimiter != std::string_view::npos && before[last_delimiter] == '&') {
-    return "write the character & as &amp;";
+    return "unexpected &; write the character & as &amp;";
   }
   if (before.ends_with("--")) return "a comment must not contain two hyphens in a row";
   if (before.ends_with('=')) return "the value of an attribute must be in straight quotes, \" or '";

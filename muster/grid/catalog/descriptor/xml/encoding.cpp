@@ -101,8 +101,10 @@ result<std::string> decode_text(std::string_view file, std::string_view content,
   auto text = convert(file, content, encoding);
   if (!text) return text;
   if (detected.empty() && *text != content && utf8_prefix_length(content) == content.size()) {
-    warnings.push_back(with_position(
-        file, {}, fmt::format("the file looks like UTF-8, but is read as {} because it declares that", encoding)));
+    warnings.push_back(with_position(file, {},
+                                     fmt::format("the file looks like UTF-8, but is read as {} because it declares "
+                                                 "that encoding; correct its <?xml ...?> declaration",
+                                                 encoding)));
   }
   if (text->starts_with(utf8_bom)) text->erase(0, utf8_bom.size());
   if (text->ends_with('\x1A')) text->pop_back();  // the end-of-file mark that Windows' `copy` command appends

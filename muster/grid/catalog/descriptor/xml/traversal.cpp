@@ -177,7 +177,8 @@ void traversal::visit_include(element_reader& reader, const scope& context) {
   if (++include_count_ > includes_max) return reader.refuse("the application has more than {} includes", includes_max);
   const std::size_t target_bytes = open_files_.back().target_bytes + target_list.size();
   if (target_bytes > target_bytes_max) {
-    return reader.refuse("the targets are longer than {} bytes in total", target_bytes_max);
+    return reader.refuse("the targets are longer than {} bytes in total, counting the enclosing <include> elements",
+                         target_bytes_max);
   }
 
   const std::string& including_path = open_files_.back().path;
