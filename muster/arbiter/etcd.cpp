@@ -64,7 +64,9 @@ class etcd_back_end final : public back_end {
     writes.push_back(json::object{{"request_put", json::object{{"key", key_}, {"value", to_base64(value)}}}});
     const auto response = post_as_user("/v3/kv/txn", {{"compare", conditions}, {"success", writes}});
     if (!response) return fail(response.error());
-    if (response->at("/succeeded") != json::value(true)) return fail(errc::conflict, "the record has changed");
+    if (response->at("/succeeded") != json::value(true)) {
+      return fail(errc::conflict, "cannot write to the arbiter, because the record has changed since it was read");
+    }
     return at_revision(response->text_at("/header/revision"), value);
   }
 
@@ -149,7 +151,7 @@ class etcd_back_end final : public back_end {
         return login_outcome{std::move(incoming), os::now() - sent_at};
       });
     } catch (const std::system_error& failure) {
-      return fail(errc::unavailable, "the thread for the login cannot start: {}", failure.what());
+      return fail(errc::unavailable, "cannot start a thread to log in to etcd: {}", failure.what());
     }
     return {};
   }

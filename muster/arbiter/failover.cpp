@@ -52,7 +52,9 @@ result<stored_record> failover::call_at(back_end& server, const request& wanted)
   if (version.empty()) return server.replace({}, value);
   const auto current = version == latest_.content.version ? latest_ : server.read();
   if (!current) return fail(errc::unavailable, "{}", current.error().message);
-  if (current->content.version != version) return fail(errc::conflict, "the record has changed");
+  if (current->content.version != version) {
+    return fail(errc::conflict, "cannot write to the arbiter, because the record has changed since it was read");
+  }
   return server.replace(*current, value);
 }
 

@@ -69,7 +69,9 @@ class kubernetes_back_end final : public back_end {
         {"apiVersion", "coordination.k8s.io/v1"}, {"kind", "Lease"}, {"metadata", metadata}, {"spec", spec}});
     const auto response = send({"PUT", lease_path_, lease});
     if (!response) return fail(response.error());
-    if (response->status() == 409 || is_lease_missing(*response)) return fail(errc::conflict, "the record has changed");
+    if (response->status() == 409 || is_lease_missing(*response)) {
+      return fail(errc::conflict, "cannot write to the arbiter, because the record has changed since it was read");
+    }
     return record_in(*response);
   }
 

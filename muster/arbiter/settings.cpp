@@ -44,8 +44,10 @@ result<void> check_transport(const options& settings) {
   }
   for (const auto& file : {settings.ca_file, settings.cert_file, settings.token_file}) {
     if (file.empty() || uses_tls(settings)) continue;
-    return fail(errc::invalid_argument, "the arbiter's file '{}' needs https, but the endpoint is '{}'", file,
-                settings.endpoints.front());
+    return fail(errc::invalid_argument,
+                "the arbiter's file '{}' needs https, but the endpoint is '{}'; use an https endpoint, or remove the "
+                "setting for that file",
+                file, settings.endpoints.front());
   }
   if (settings.timeout <= duration::zero() || settings.timeout > std::chrono::hours{24}) {
     return fail(errc::invalid_argument, "the arbiter's timeout is {}, but must be positive and at most 24h",

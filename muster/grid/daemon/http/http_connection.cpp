@@ -80,9 +80,11 @@ http_connection::http_connection(http_socket::tcp::socket socket, pool& owner)
     : pool_{owner},
       socket_{std::move(socket), owner.tls ? &*owner.tls : nullptr},
       timer_{socket_.plain().get_executor(), time_point::max()},
-      body_share_{owner.budget, [this] {
-                    respond(http_error(503, errc::limit_exceeded, "too many large requests are under way; try again"));
-                  }} {}
+      body_share_{
+          owner.budget, [this] {
+            respond(http_error(503, errc::limit_exceeded,
+                               "the server is receiving too many large requests, and has dropped this one; try again"));
+          }} {}
 
 void http_connection::start(std::chrono::milliseconds timeout) {
   namespace ip = boost::asio::ip;
@@ -263,7 +265,8 @@ void http_connection::read_body(std::function<void(std::string)> use) {
 
 void http_connection::refuse(boost::system::error_code failure) {
   const auto refuse_size = [this](unsigned status, std::string_view part, std::size_t bytes_max) {
-    respond(http_error(status, errc::limit_exceeded, fmt::format("a {} may have at most {} bytes", part, bytes_max)));
+    respond(http_error(status, errc::limit_exceeded,
+                       fmt::format("the HTTP request is too large: a {} may have at most {} bytes", part, bytes_max)));
   };
   if (failure == http::error::header_limit) {
     const auto bytes_max = pool_.options.header_bytes_max;

@@ -86,7 +86,7 @@ result<void> copy_certificate(SSL_CTX* from, SSL_CTX* to) {
   if (certificate != nullptr && key != nullptr && SSL_CTX_use_cert_and_key(to, certificate, key, chain, 1) == 1) {
     return {};
   }
-  return fail(errc::invalid_argument, "TLS needs a certificate with its key");
+  return fail(errc::invalid_argument, "cannot serve HTTPS: TLS needs a certificate with its key");
 }
 
 result<tcp::endpoint> resolve(asio::io_context& context, const http_options& options) {
@@ -151,7 +151,10 @@ class http_server::loop {
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
 
   result<void> replace_certificate(SSL_CTX* certificate) {
-    if (pool_.options.certificate == nullptr) return fail(errc::invalid_argument, "the server does not use TLS");
+    if (pool_.options.certificate == nullptr) {
+      return fail(errc::invalid_argument,
+                  "cannot replace the HTTP server's certificate, because the server does not use TLS");
+    }
     const auto tls = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_server);
     if (auto copied = copy_certificate(certificate, tls->native_handle()); !copied) return copied;
     // OpenSSL counts references, so the previous context lives as long as its connections.

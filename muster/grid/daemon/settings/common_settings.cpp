@@ -145,8 +145,9 @@ result<void> check_instance_name(std::string_view name, const locator_settings& 
   const auto proxy = parse_proxy(locator.default_locator);
   if (!proxy || proxy->category == name) return {};
   return fail(errc::invalid_argument,
-              "IceGrid.InstanceName={}: on a {} it must be the category of Ice.Default.Locator, which is '{}'", name,
-              role, proxy->category);
+              "IceGrid.InstanceName={}: on a {} it must be the category of Ice.Default.Locator, which is '{}' (the "
+              "part before /Locator)",
+              name, role, proxy->category);
 }
 
 result<void> check_default_protocol(const property_map& properties) {

@@ -114,7 +114,7 @@ std::string untranslated_reason(const property_map& properties, std::string_view
   if (spec->name.starts_with("Connection.")) return "Ice 3.7 has no such setting for this adapter";
   if (spec->name != "PublishedHost") return {};
   const std::string adapter{name.substr(0, name.rfind('.'))};
-  if (adapter == node_adapter || adapter.ends_with("Discovery")) return "no proxy of this adapter is handed out";
+  if (adapter == node_adapter || adapter.ends_with("Discovery")) return "Muster publishes no proxies for this adapter";
   return properties.contains(adapter + ".PublishedEndpoints") ? adapter + ".PublishedEndpoints is set" : "";
 }
 

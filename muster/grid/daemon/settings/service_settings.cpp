@@ -16,8 +16,9 @@ result<bool> read_networks(value_reader& reader, std::string_view property, std:
     } else if (const auto network = parse_ip_network(word)) {
       networks.push_back(*network);
     } else {
-      return fail(errc::invalid_argument, "{}={}: expected {} or networks such as 10.0.0.0/8, separated by commas",
-                  property, reader.raw(property), keyword);
+      return fail(errc::invalid_argument,
+                  "{}={}: expected the word {} or networks such as 10.0.0.0/8, separated by commas", property,
+                  reader.raw(property), keyword);
     }
   }
   return has_keyword;
@@ -29,8 +30,9 @@ result<std::string> read_dns_name(value_reader& reader, std::string_view propert
   if (name.ends_with('.')) name.pop_back();
   const bool has_empty_label = fmt::format(".{}.", name).find("..") != name.npos;
   if (name.size() <= bytes_max && !has_empty_label && is_word_with(punctuation, name)) return name;
-  return fail(errc::invalid_argument, "{}={}: expected a name of up to {} letters, digits and characters of \"{}\"",
-              property, reader.raw(property), bytes_max, punctuation);
+  return fail(errc::invalid_argument,
+              "{}={}: expected a name of up to {} letters, digits or any of the characters \"{}\"", property,
+              reader.raw(property), bytes_max, punctuation);
 }
 
 void add_networks(std::vector<ip_network>& networks, std::initializer_list<std::string_view> added) {

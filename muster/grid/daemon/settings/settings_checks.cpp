@@ -41,9 +41,9 @@ result<void> check_arbiter(const registry_settings& settings) {
   if (settings.arbiter.kind.empty() || settings.start.read_only) return {};
   if (settings.start.force) {
     return fail(errc::invalid_argument,
-                "--force: the arbiter decides who is master; to go on with this replica's data, first use `muster "
-                "replicas pause` and stop the master, then start this replica without --force, and use `muster "
-                "replicas promote --force {}`",
+                "--force: the arbiter decides who is master, so this option is not allowed; to make this replica the "
+                "master with its own data, first use `muster replicas pause` and stop the master, then start this "
+                "replica without --force, and use `muster replicas promote --force {}`",
                 settings.replica_name);
   }
   if (settings.locator.default_locator.empty() && !settings.locator.uses_discovery_plugin) {

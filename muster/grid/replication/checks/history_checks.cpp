@@ -154,8 +154,8 @@ std::optional<std::string> reason_not_to_start(const self_description& self, con
   }
   if (!is_takeover_final && fork == self.history.last && other.history.last > fork) {
     return fmt::format(
-        "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica ends at {}. Start '{}' as the "
-        "master, or this one with --force, which discards the missing changes",
+        "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica has them only up to {}. Start "
+        "'{}' as the master, or this one with --force, which discards the missing changes",
         to_string(other.role), other.name, other.history.last, fork, other.name);
   }
   return std::nullopt;
@@ -200,7 +200,7 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
     out.refused = refusal::lower_term;
     out.message = fmt::format(
         "master '{0}' has term {1}, but slave '{2}' knows term {3}: another master has taken over. Restart '{0}' as a "
-        "slave. If it stays the master, that term is lost: run {4}",
+        "slave. To keep '{0}' as the master instead, and lose the changes of the higher term, run {4}",
         master.name, master_term, slave.name, slave_term, rejoin_command(slave.name));
     return out;
   }
@@ -324,9 +324,9 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   }
   if (!is_started_master || outranks_twin(self, other)) return std::nullopt;
   return fmt::format(
-      "'{}' is also master of term {}: the same database was started twice. This one accepts no more changes, so "
-      "stop it. If it is the one to keep, stop the other and restart this one with --force, which gives up the other's "
-      "changes",
+      "'{}' is also master of term {}: the same database was started twice. This one accepts no more changes, so stop "
+      "it. To keep this replica instead, stop the other master and restart this one with --force, which discards the "
+      "other's changes",
       other.name, other_term);
 }
 

@@ -90,7 +90,9 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   next.is_paused = slave.was_paused || (slave.record && slave.record->is_paused);
   // A master that uses an arbiter for the first time keeps its term. It can then repeat the claim if it crashes before
   // it has stored its disk id.
-  if (slave.reason == election_reason::none) return claim{next, "the master adopts the arbiter"};
+  if (slave.reason == election_reason::none) {
+    return claim{next, "it was already the master, and now adopts the arbiter"};
+  }
   const auto highest =
       std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
   next.term = term::begun_by(start.force ? term_origin::decision : term_origin::promotion,
@@ -155,8 +157,9 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
                 fmt::join(record->names(), "' or '"), slave.record_removal);
   }
   return fail(errc::conflict,
-              "only a replica in sync may take over; bring back '{}' with its data, or make sure that it is stopped "
-              "and give up its last changes with `muster replicas promote --force NAME`",
+              "the arbiter does not list this replica as in sync, and only a replica in sync may take over; bring back "
+              "'{}' with its data, or make sure that it is stopped and give up its last changes with `muster replicas "
+              "promote --force NAME`",
               fmt::join(record->names(), "' or '"));
 }
 

@@ -145,7 +145,9 @@ struct shared_state {
 
   /// Closes a session that was granted after this replica had stopped waiting for it.
   void decline_session(peer_id with, session_id id) {
-    send(with, closed{id, refusal::session_unwanted, fmt::format("'{}' has abandoned this attempt", options.name)},
+    send(with,
+         closed{id, refusal::session_unwanted,
+                fmt::format("'{}' has stopped waiting for this session to open", options.name)},
          options.versions.min);
   }
 

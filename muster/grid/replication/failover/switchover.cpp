@@ -48,9 +48,9 @@ void switchover_runner::handle_confirmation(const result<void>& outcome, instant
   if (!is_in(stage::confirming)) return;
   if (!outcome) return shared_.operation.finish(outcome);
   if (std::ranges::count(arbiter_.record()->names(), running()->successor) != 0) return begin_draining(now);
-  shared_.operation.finish(fail(errc::conflict,
-                                "the arbiter does not list '{}' as in sync; check its Muster.Registry.Arbiter",
-                                running()->successor));
+  shared_.operation.finish(
+      fail(errc::conflict, "the arbiter does not list '{}' as in sync; check Muster.Registry.Arbiter on that replica",
+           running()->successor));
 }
 
 void switchover_runner::begin_draining(instant now) {
@@ -92,10 +92,9 @@ bool switchover_runner::handle_resignation_stored(const result<void>& outcome, i
   running()->reached = stage::awaiting_successor;
   shared_.operation.set_deadline(
       now + options.handover_timeout,
-      {errc::outcome_unknown,
-       fmt::format(
-           "'{}' has resigned, but has not seen '{}' take over; if there is no master now, promote a replica again",
-           options.name, successor)});
+      {errc::outcome_unknown, fmt::format("'{}' has resigned, but has not seen '{}' take over; if there is no master "
+                                          "now, promote a replica again with `muster replicas promote NAME`",
+                                          options.name, successor)});
   return true;
 }
 

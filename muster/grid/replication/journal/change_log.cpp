@@ -10,13 +10,16 @@ namespace muster::replication {
 
 result<change_log> change_log::from_entries(std::vector<log_entry> entries, serial last) {
   if (entries.size() > last.value()) {
-    return fail(errc::corrupt, "the log holds {} changes, but the database has had only {}", entries.size(), last);
+    return fail(errc::corrupt, "the replication log is corrupt: it holds {} changes, but the database has had only {}",
+                entries.size(), last);
   }
   change_log out{serial{last.value() - entries.size()}};
   for (auto& entry : entries) {
     if (entry.number != next(out.last_)) {
-      return fail(errc::corrupt, "the log has change {} where change {} is expected; the database ends at {}",
-                  entry.number, next(out.last_), last);
+      return fail(
+          errc::corrupt,
+          "the replication log is corrupt: it has change {} where change {} is expected (the database ends at {})",
+          entry.number, next(out.last_), last);
     }
     out.append(std::move(entry));
   }

@@ -221,7 +221,8 @@ void log_shipper::resend(slave_session& slave, instant now) {
 bool log_shipper::ensure_log_covers(slave_session& slave, instant now) {
   if (shared_.journal.log().reaches_back_to(slave.matched)) return true;
   close_session(slave, refusal::log_overrun,
-                "the slave fell behind the start of the log, and begins its catch-up again", now);
+                "the slave lags too far: it needs changes from before the start of the log, so its catch-up restarts",
+                now);
   return false;
 }
 

@@ -35,7 +35,8 @@ std::optional<step_down> master_search::observe(const self_description& other, i
   // Remember the other replica, or the next search or start might not find it.
   if (other.name != self.name) shared_.journal.remember_replica({other.name, other.endpoints}, now);
   if (shared_.options.has_arbiter || may_become_slave(self, other, shared_.configured_role())) {
-    return become_slave(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()));
+    return become_slave(
+        fmt::format("according to '{}', term {} has another master", other.name, other.history.terms.current()));
   }
   return step_down{.reason = *reason + shared_.location_suffix(other),
                    .has_successor = compare(self.history, other.history).is_successor()};
@@ -56,7 +57,7 @@ void master_search::report_other_master(const self_description& other) {
       event_kind::other_master_seen, other.name,
       has_own_database
           ? fmt::format("'{}' is the master of this database, in term {} with {} changes; '{}' was started with "
-                        "--readonly, so it shows its {} changes and receives no others",
+                        "--readonly, so it serves only its own {} changes and receives no new ones",
                         other.name, other.history.terms.current(), other.history.last, shared_.options.name, own.last)
           : fmt::format("'{}' is a master with the same locator, but of database {}; this master has database {}. "
                         "Correct Ice.Default.Locator or IceGrid.InstanceName of one of them",

@@ -55,11 +55,12 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   const std::uint64_t index = in.size();
   const byte_view content = in.blob();
   if (kind != part_frame || in.failed() || !in.at_end() || count < 2 || index >= count || content.empty()) {
-    return fail(errc::corrupt, "a frame of {} bytes is malformed", frame.size());
+    return fail(errc::corrupt, "a replication frame of {} bytes is malformed", frame.size());
   }
   // No part is empty, so a message cannot have more parts than bytes.
   if (count > std::min<std::uint64_t>(bytes_max_, parts_max) || content.size() > bytes_max_) {
-    return fail(errc::limit_exceeded, "a message in {} frames is bigger than {} bytes", count, bytes_max_);
+    return fail(errc::limit_exceeded, "a replication message in {} frames exceeds the limit of {} bytes", count,
+                bytes_max_);
   }
 
   auto found = partials_.find(number);
@@ -73,7 +74,7 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   }
   partial_message& message = found->second;
   if (message.part_count != count) {
-    return fail(errc::corrupt, "the frames of message {} state different frame counts", number);
+    return fail(errc::corrupt, "replication message {} is malformed: its frames state different frame counts", number);
   }
   if (!message.parts.try_emplace(index, content.begin(), content.end()).second) return std::optional<bytes>{};
   message.held_bytes += content.size();
@@ -81,7 +82,8 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
   if (message.held_bytes > bytes_max_) {
     held_bytes_ -= message.held_bytes;
     partials_.erase(found);
-    return fail(errc::limit_exceeded, "a message in {} frames is bigger than {} bytes", count, bytes_max_);
+    return fail(errc::limit_exceeded, "a replication message in {} frames exceeds the limit of {} bytes", count,
+                bytes_max_);
   }
   if (message.parts.size() < count) {
     while (held_bytes_ > bytes_max_) {

@@ -350,8 +350,9 @@ result<message> decode(byte_view input) {
   if (in.failed()) return fail(errc::corrupt, "a replication message of {} bytes is too short", input.size());
   const bool is_handshake = version == handshake_version;
   if (!is_handshake && (version < supported_versions.min || version > supported_versions.max)) {
-    return fail(errc::incompatible, "a replication message has version {}; this program supports {} to {}", version,
-                supported_versions.min, supported_versions.max);
+    return fail(errc::incompatible,
+                "a replication message has version {}; this program supports {} to {}, so upgrade the older replica",
+                version, supported_versions.min, supported_versions.max);
   }
   if (is_handshake != (kind <= last_handshake_kind)) {
     return fail(errc::incompatible,

@@ -118,7 +118,8 @@ void database_copy::handle_opened(peer_id from, const opened& received, instant 
     return give_up(refusal::no_common_version, no_common_version_message(shared_.describe_self(), source));
   }
   if (received.plan != catch_up_plan::snapshot || !source.history.has_database()) {
-    return give_up(refusal::cannot_apply, fmt::format("replica '{}' offers no snapshot", source.name));
+    return give_up(refusal::cannot_apply,
+                   fmt::format("cannot copy the database of replica '{}', because it offers no snapshot", source.name));
   }
   replicas_ = received.replicas.replicas;
   replicas_.push_back({source.name, source.endpoints});
@@ -223,7 +224,10 @@ void database_copy::retry_or_give_up(const std::string& text, instant now) {
 }
 
 void database_copy::cancel() {
-  if (!outcome_) give_up(refusal::session_unwanted, fmt::format("'{}' has cancelled its copy", shared_.options.name));
+  if (!outcome_) {
+    give_up(refusal::session_unwanted,
+            fmt::format("'{}' has cancelled its copy of the database", shared_.options.name));
+  }
 }
 
 void database_copy::give_up(refusal reason, const std::string& text) {

@@ -22,8 +22,8 @@ std::optional<std::string> find_obstacle(const self_description& self, const sel
   }
   const auto verdict = check_follow(other, self);
   if (other.phase != phase::refused || verdict.refused || !verdict.has_tail) return std::nullopt;
-  return "the replica cannot save its unreplicated changes, so it cannot follow the master (see its log); to set its "
-         "data aside, run " +
+  return "the replica cannot save its unreplicated changes, so it cannot follow the master (see its log); to back up "
+         "its data and copy the master's, run " +
          rejoin_command(other.name);
 }
 

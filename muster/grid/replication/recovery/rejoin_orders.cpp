@@ -19,7 +19,7 @@ constexpr duration order_progress_timeout = std::chrono::seconds{60};
 
 result<void> rejoin_orders::begin(ticket id, const std::string& name, instant now) {
   if (!by_name_.try_emplace(name, order{id, uuid::random(shared_.random), now + order_timeout}).second) {
-    return fail(errc::conflict, "replica '{}' is rejoining already", name);
+    return fail(errc::conflict, "replica '{}' is rejoining already; wait for that rejoin to finish", name);
   }
   next_round_ = now;
   return {};
@@ -29,9 +29,10 @@ void rejoin_orders::observe(peer_id from, const self_description& other) {
   const auto found = by_name_.find(other.name);
   if (found == by_name_.end()) return;
   if (shared_.options.cannot_rejoin && shared_.options.cannot_rejoin(other.endpoints)) {
-    return finish(
-        found, fail(errc::incompatible, "replica '{}' is older than 0.6.0; start it once with --initdb-from-replica {}",
-                    other.name, shell_word(shared_.options.name)));
+    return finish(found, fail(errc::incompatible,
+                              "replica '{}' is older than 0.6.0, and does not support this command; start it once with "
+                              "--initdb-from-replica {}",
+                              other.name, shell_word(shared_.options.name)));
   }
   order& open_order = found->second;
   const bool is_first = open_order.process.is_none();

@@ -15,7 +15,9 @@ result<void> rejoin_runner::check_role() const {
   }
   if (shared_.role() == role::master &&
       (shared_.options.has_arbiter || shared_.describe_self().evidence.has_active_slaves)) {
-    return fail(errc::conflict, "'{}' is the master of other replicas; first promote one of them, or let them rejoin",
+    return fail(errc::conflict,
+                "'{}' is the master of other replicas, so it cannot rejoin; first promote one of them, or run `muster "
+                "replicas rejoin` for each of them",
                 name);
   }
   return {};

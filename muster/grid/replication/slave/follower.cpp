@@ -271,12 +271,14 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
     text = verdict.message;
   } else if (received.plan == catch_up_plan::log &&
              (!self.history.has_database() || verdict.fork != self.history.last)) {
-    text = fmt::format("the log of master '{}' would continue after change {}, but the last change of '{}' is {}",
-                       received.from.name, verdict.fork, self.name, self.history.last);
+    text = fmt::format(
+        "the log of master '{}' would continue after change {}, but the last change of '{}' is {}, so the slave cannot "
+        "catch up from that log and will try again",
+        received.from.name, verdict.fork, self.name, self.history.last);
   } else if (verdict.has_tail && !shared_.journal.log().reaches_back_to(verdict.fork)) {
     text = fmt::format(
         "'{}' holds changes after {} that master '{}' lacks, and its log no longer has all of them, so they cannot be "
-        "saved. To set its data aside, run {}",
+        "saved. To back up its data and copy the master's, run {}",
         self.name, verdict.fork, received.from.name, rejoin_command(self.name));
   } else {
     return true;

@@ -136,10 +136,10 @@ void follower::apply(append received, instant now) {
     if (auto staged = shared_.machine.stage(entry.number, entry.change.view(), rows); !staged) {
       shared_.machine.discard();
       wants_snapshot_ = true;
-      handle_apply_failure(
-          fmt::format("change {} does not apply at '{}' ({}): the replica resynchronises from a snapshot", entry.number,
-                      shared_.options.name, staged.error().message),
-          now);
+      handle_apply_failure(fmt::format("the master's change {} does not apply to the data of '{}' ({}): the replica "
+                                       "resynchronises from a snapshot",
+                                       entry.number, shared_.options.name, staged.error().message),
+                           now);
       return;
     }
   }
@@ -174,10 +174,10 @@ void follower::take_next_chunk(instant now) {
   auto chunk = receiver_->take_next();
   if (!chunk) return;
   if (chunk->is_last && chunk->history.terms != session_->master.history.terms) {
-    return handle_apply_failure(
-        fmt::format("the snapshot of '{}' is inconsistent at '{}': its term differs from the session's",
-                    session_->master.name, shared_.options.name),
-        now);
+    return handle_apply_failure(fmt::format("the snapshot of '{}' is inconsistent at '{}': its term differs from the "
+                                            "one that the master announced, so the slave will request a new snapshot",
+                                            session_->master.name, shared_.options.name),
+                                now);
   }
   auto step = receiver_->begin_commit(*chunk, meta_as_slave());
   if (!step) return handle_apply_failure(step.error().message, now);

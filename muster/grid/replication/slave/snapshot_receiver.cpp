@@ -59,11 +59,13 @@ result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_ch
 
 result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
   const history& snapshot_history = last_chunk.history;
-  if (snapshot_history.database != database_) return fail(errc::corrupt, "its database differs from the session's");
+  if (snapshot_history.database != database_) {
+    return fail(errc::corrupt, "its database id differs from the one that the sender announced");
+  }
   // A snapshot must carry the id of its database; `has_database` checks that.
   if (!snapshot_history.has_database() ||
       snapshot_history.last.value() - snapshot_history.acknowledged.value() != last_chunk.recent.size()) {
-    return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}",
+    return fail(errc::corrupt, "the snapshot's log should end at change {}, but it includes {} changes after {}",
                 snapshot_history.last, last_chunk.recent.size(), snapshot_history.acknowledged);
   }
   if (last_chunk.content.size_bytes() != 0 && byte_reader{last_chunk.content.view()}.u64() != digest_) {

@@ -36,7 +36,9 @@ bool tail_saver::begin(serial fork, const self_description& sender, bool given_u
 result<void> tail_saver::handle_saved(const result<std::string>& file) {
   const auto message = std::exchange(message_, {});
   if (!file) {
-    return fail(file.error().code, "changes that this replica must drop cannot be saved: {}", file.error().message);
+    return fail(file.error().code,
+                "this replica keeps its data, because the unreplicated changes that it must drop cannot be saved: {}",
+                file.error().message);
   }
   shared_.report(event_kind::tail_saved, shared_.options.name,
                  fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",

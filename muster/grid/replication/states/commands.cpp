@@ -42,7 +42,7 @@ result<void> commands::check_promotion_at_slave(const std::string& successor) co
   if ((slave == nullptr && !cancels_copy) || !shared_.history().has_database()) {
     return fail(errc::unavailable,
                 "replica '{}' cannot carry out a promotion now, because it is empty, is starting, is read-only or has "
-                "stepped down",
+                "stepped down; see its state in `muster replicas list`",
                 name);
   }
   if (const auto master = slave != nullptr ? slave->follower().current_master() : std::nullopt) {

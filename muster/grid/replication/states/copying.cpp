@@ -70,7 +70,8 @@ void copying::finish_resync(const result<void>& outcome, instant now) {
   const auto& source = entry_.source.replica.name;
   if (!outcome) {
     shared_.report(event_kind::apply_failed, source,
-                   fmt::format("'{}' keeps its empty database for now: {}", name, outcome.error().message));
+                   fmt::format("'{}' could not copy the data of '{}', and keeps its empty database for now: {}", name,
+                               source, outcome.error().message));
     return leave(to::starting::in(entry_.former_role, shared_.options));
   }
   if (former_database_.is_none()) {  // the database was corrupt, and the copy has stored the next role

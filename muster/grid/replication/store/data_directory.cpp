@@ -128,7 +128,7 @@ result<void> check_compatible(const std::filesystem::path& path, bool has_lock_f
 result<data_directory> data_directory::acquire(const std::filesystem::path& directory) {
   // Removes a trailing slash.
   const std::filesystem::path path = directory.has_filename() ? directory : directory.parent_path();
-  if (path.empty()) return fail(errc::invalid_argument, "the database directory has no name");
+  if (path.empty()) return fail(errc::invalid_argument, "the path of the database directory is empty");
   auto existed = make_directory(path);
   if (!existed) return fail(std::move(existed).error());
   // A directory without `muster.lock` may belong to another program, so we check its database before we leave lock

@@ -96,7 +96,8 @@ result<void> check_event_directory(const std::filesystem::path& directory) {
   if (!numbers) return fail(numbers.error());
   std::error_code ignored;
   if (!numbers->empty() || std::filesystem::exists(directory / "data.mdb", ignored)) return {};
-  return fail(errc::not_found, "'{}' has no database and no event log; give a replica's IceGrid.Registry.LMDB.Path",
+  return fail(errc::not_found,
+              "'{}' has no database and no event log; name a replica's database directory (IceGrid.Registry.LMDB.Path)",
               directory.string());
 }
 

@@ -216,12 +216,14 @@ result<void> lmdb_store::reopen() {
 
 result<void> lmdb_store::commit(replication::commit&& step) {
   if (has_failed_) {
-    return fail(errc::io_error, "the database in '{}' accepts no changes after a failure", directory_.string());
+    return fail(errc::io_error,
+                "check the disk and restart the replica: the database in '{}' accepts no changes after a failure",
+                directory_.string());
   }
   const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   if (env_.last_transaction() != own_last_transaction_) {
     warn(event{severity::error, "database_shared"},
-         "another program writes to this database and may damage it; stop that program");
+         "another program writes to this database and may corrupt it; stop that program");
   }
   auto outcome = step.operation == step_kind::changes ? commit_changes(step) : commit_replacement(step);
   if (!has_failed_) own_last_transaction_ = env_.last_transaction();
@@ -293,7 +295,7 @@ int lmdb_store::try_commit_changes(const replication::commit& step, bool uses_re
 
 result<void> lmdb_store::commit_replacement(const replication::commit& step) {
   if (!step.replacement_begins && (is_replacement_lost_ || replacement_.generation == 0)) {
-    return fail(errc::conflict, "the rows belong to a snapshot whose transfer was abandoned; start it again");
+    return fail(errc::conflict, "an earlier part of the snapshot was not stored, so its transfer must start again");
   }
   int status = add_to_replacement(step);
   if (status == 0 && step.operation == step_kind::replacement_swap) status = swap_in_replacement(step);
@@ -307,7 +309,8 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
       // drop them, they stay until the next replacement begins.
       static_cast<void>(drop_other_generations());
       refused.error().message +=
-          ". The new copy needs space in addition to the current one: free some space, or remove data.mdb";
+          ". The new copy needs space in addition to the current one: free some space, or stop this replica and remove "
+          "data.mdb, which deletes its current copy";
     }
     return refused;
   }

@@ -101,11 +101,11 @@ class page_reader::tree_walk {
 
   result<void> run(unsigned flags) {
     has_integer_keys_ = (flags & MDB_INTEGERKEY) != 0;
-    if ((table_.flags & tree_flags_mask) != flags) note("a table has wrong flags");
+    if ((table_.flags & tree_flags_mask) != flags) note("a table's header has invalid flags");
     if (table_.root != no_page) {
       visit_page(table_.root, /*level=*/1);
     } else if (table_.depth != 0) {
-      note("a table has no root");
+      note("a table has no root page");
     }
     if (records_ != table_.records) note("a table has {} records instead of {}", records_, table_.records);
     // Check the number of overflow pages. If a record claimed too many, LMDB would later free another table's page.
@@ -154,7 +154,9 @@ class page_reader::tree_walk {
     if (!load(number, /*count=*/1, owner_.page_bytes(), page) || !claim(number)) return;
     const auto header = fields_at<page_header>(page);
     const bool is_leaf = (header.kind & leaf_page) != 0;
-    if (header.kind != (level == table_.depth ? leaf_page : branch_page)) note("page {} is of a wrong kind", number);
+    if (header.kind != (level == table_.depth ? leaf_page : branch_page)) {
+      note("page {} has the wrong page type", number);
+    }
     if (level > tree_depth_max || header.lower <= sizeof header || header.lower % 2 != 0 ||
         header.lower > header.upper || header.lower > page.size()) {
       return note("page {} is malformed", number);
@@ -223,7 +225,7 @@ class page_reader::tree_walk {
     if (!load(first, /*count=*/1, sizeof(page_header), overflow_)) return false;
     const auto header = fields_at<page_header>(overflow_);
     const std::uint64_t count = header.lower | (std::uint64_t{header.upper} << 16U);
-    if (header.kind != overflow_page) note("page {} is of a wrong kind", first);
+    if (header.kind != overflow_page) note("page {} has the wrong page type", first);
     if (!load(first, count, sizeof header + value_bytes, overflow_)) return false;
     overflow_pages_ += count;
     for (std::uint64_t page = first; page < first + count; ++page) {

@@ -25,7 +25,9 @@ bool is_byte_locked(const file_descriptor& file, off_t offset) {
 
 result<void> continue_in_child() {
   const pid_t child = ::fork();
-  if (child < 0) return fail(errc::unavailable, "cannot create a process: {}", system_message(errno));
+  if (child < 0) {
+    return fail(errc::unavailable, "cannot create a process to read the database: {}", system_message(errno));
+  }
   if (child == 0) {
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
     return {};
@@ -45,8 +47,8 @@ result<void> become_reader(const std::filesystem::path& directory) {
   // overwrite the pages that this process is reading.
   if (is_byte_locked(lock_file, 0) && ::access(name.c_str(), W_OK) != 0) {
     return fail(errc::permission_denied,
-                "cannot write '{}' ({}), where a reader has to register while the replica runs; run as the replica's "
-                "user, on a writable mount",
+                "cannot write '{}' ({}), which is required to read the database of a running replica; run as the "
+                "replica's user, on a writable mount",
                 name.string(), system_message(errno));
   }
   // LMDB identifies readers by process id, so fork until no other reader has this process's id. Also avoid id 1: a
