@@ -40,11 +40,13 @@ namespace muster::apps {
 void print_version(std::string_view program);
 /// Prints one line on standard error: `program: error: message`.
 void print_error(std::string_view program, std::string_view message);
-/// Prints the error, and keeps it for `print_json_errors`. Only the main thread may call these three functions.
+/// Prints the error, and keeps it for `print_json_errors`. Only the main thread may call this overload,
+/// `set_json_errors` and `print_json_errors`.
 void print_error(std::string_view program, const error& cause);
-/// Call it as soon as the command line is known to be valid.
+/// Sets whether errors are also printed as JSON. Call it as soon as the command line is known to be valid.
 void set_json_errors(bool writes_json);
-/// After a failure with `--json`: prints the kept errors as an object, unless the command has printed anything else.
+/// Prints the kept errors as a JSON object, after a command with `--json` has failed. Does nothing if the command has
+/// already printed a result.
 void print_json_errors();
 /// Prints one line on standard error: `program: warning: message`.
 void print_warning(std::string_view program, std::string_view message);

@@ -110,8 +110,8 @@ std::unique_ptr<verb_parser> command_tree() {
       .add("help", declare_help)
       .add("version", declare_version)
       .add("completion", declare_completion);
-  // `muster node` is a command of its own, so it cannot be an alias. It has no positional argument to mistake for a
-  // verb.
+  // Let `muster node list` mean `muster nodes list`. An alias cannot do that, because `muster node` is a command of its
+  // own. That command has no positional argument that could be mistaken for a verb.
   muster->find_verb("node")->share_verbs_of(*muster->find_verb("nodes"));
   return muster;
 }
@@ -131,7 +131,7 @@ std::vector<std::string> after_word(const std::string& word, std::span<const std
   return words;
 }
 
-/// Hands the arguments to the parser of the command that the first of them names.
+/// Passes the arguments to the command's own parser. The first argument is the command's name.
 result<command> parse_command(const verb_parser& verb, std::span<const std::string> arguments) {
   const std::string& name = verb.get_name();
   const auto rest = arguments.subspan(1);

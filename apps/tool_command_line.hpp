@@ -61,7 +61,7 @@ using command = std::variant<show_text, show_version, run_registry, run_node, ru
 /// Wrong usage fails with `invalid_argument`, whose message describes the error in one sentence.
 [[nodiscard]] result<command> parse_command_line(std::span<const std::string> arguments);
 
-/// The page of each command in the tree, beginning with `muster` itself.
+/// Returns the help page of every command and subcommand, beginning with `muster` itself.
 [[nodiscard]] std::vector<command_page> command_pages();
 
 }  // namespace muster::config

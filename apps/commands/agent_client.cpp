@@ -31,9 +31,9 @@ namespace muster::apps {
 namespace {
 
 constexpr std::chrono::seconds agent_read_timeout{10};
-/// A replica may wait for servers before it answers a change.
+/// The timeout for a change. It is long, because a replica may wait for servers before it answers.
 constexpr std::chrono::seconds agent_change_timeout{300};
-/// A rollout takes as long as its servers need.
+/// The timeout for a rollout. It is almost unlimited, because a rollout takes as long as its servers need.
 constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
 
 std::chrono::seconds timeout_of(const api::request& asked) {
@@ -59,7 +59,8 @@ bool has_ice_locator(const property_arguments& arguments, const config::property
          properties.contains("Ice.Plugin.IceLocatorDiscovery");
 }
 
-/// An option that overrides MUSTER_ADDR is deliberate, but the user may have forgotten an exported ICE_CONFIG.
+/// Whether both MUSTER_ADDR and ICE_CONFIG are set, and no option overrides them. That deserves a warning, because the
+/// user may have forgotten that ICE_CONFIG is exported.
 bool has_competing_variables(const property_arguments& arguments) {
   const auto is_set = [](const char* name) {
     const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
@@ -93,8 +94,8 @@ result<agent_client> agent_client::connect(const config::property_map& propertie
                 access->url);
   }
   if (answer->status == 200 || (answer->status == 503 && needs != need::replica)) return client;
-  // A command without credentials reports `unavailable`, because the agent may be about to write the first token's
-  // file.
+  // Without credentials, report `unavailable` so that the caller may retry: a new agent may be about to write its
+  // `admin-token` file.
   const bool is_rejected = client.has_credentials() && (answer->status == 401 || answer->status == 429);
   return fail(is_rejected ? errc::permission_denied : errc::unavailable, "the agent at {} rejected the request: {}",
               access->url, refusal);
@@ -232,7 +233,8 @@ result<grid_address> find_grid(std::string_view program, const property_argument
       print_warning_once("MUSTER_ADDR", "MUSTER_ADDR is ignored, because ICE_CONFIG is set too; unset one of them");
     }
     const auto locator = config::value_of(found.properties, "Ice.Default.Locator");
-    // Ice accepts proxies that `parse_proxy` cannot read, but each of those has an option such as ` -h`.
+    // Reject an invalid locator early. `parse_proxy` cannot read every proxy that Ice accepts, so let an unreadable one
+    // pass if it has an option such as ` -h`.
     const auto parsed = config::parse_proxy(locator);
     if (!locator.empty() && (parsed ? parsed->endpoints.empty() : locator.find(" -") == std::string::npos)) {
       return fail(ice::explain_bad_locator(locator));

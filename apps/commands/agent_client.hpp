@@ -19,7 +19,7 @@ class agent_client {
   /// The answer of `/api/v1/caller`.
   struct greeting {
     std::string replica;
-    std::string master;  ///< empty if there is none
+    std::string master;  ///< the master's name; empty if there is no master
     std::string locator;
     std::string authority_file;
     bool is_admin{false};
@@ -34,7 +34,8 @@ class agent_client {
     local_token,  ///< like `only_agent`, and the credentials are only the files in a server agent's data directory
   };
 
-  /// Finds the address and the credentials (docs/reference/command-line.md), and asks who answers there.
+  /// Finds the agent's address and the credentials (docs/reference/command-line.md), and fetches the `greeting` from
+  /// it.
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties, need needs = need::replica);
 
   /// Sends the request and blocks until the answer or a timeout. A change that waits for servers has a timeout of 24
@@ -57,7 +58,7 @@ class agent_client {
   std::string authority_file_;
   std::string token_;
   std::string root_token_;  ///< set only if there is neither a token nor a login
-  std::string login_;       ///< in Base64; it wins over the token
+  std::string login_;       ///< `user:password` in Base64; takes precedence over the token
   greeting peer_;
   std::stop_source silence_;
   std::shared_ptr<std::atomic<bool>> is_rejected_{std::make_shared<std::atomic<bool>>(false)};
@@ -73,7 +74,7 @@ struct grid_address {
   /// named a locator or a replica, the grid is older than 0.4.0, or the user has no rights at the agent but may have
   /// some at the registry.
   [[nodiscard]] const agent_client* agent_for_changes() const;
-  /// Call it when the command has decided to use only the agent.
+  /// Warns of options that have an effect only over Ice. Call it once the command has decided to use only the agent.
   void warn_of_options_for_ice() const;
   [[nodiscard]] result<config::property_map> for_ice() const {
     return agent ? agent->complete_for_ice(properties) : properties;

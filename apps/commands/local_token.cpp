@@ -14,7 +14,8 @@
 namespace muster::apps {
 namespace {
 
-/// See proc_net(5). The kernel lists the listening sockets first.
+/// Whether a user other than `owner` and root listens on `port`. The kernel's tables list the listening sockets first;
+/// see proc_net(5).
 bool has_foreign_listener(std::int64_t port, uid_t owner) {
   constexpr std::string_view listening = "0A";
   for (const auto* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {

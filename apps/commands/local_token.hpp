@@ -5,8 +5,8 @@
 
 namespace muster::apps {
 
-/// Reads a token from `file`, which the program that listens at `port` of loopback has named. Any user
-/// can listen there, so the result is empty unless all of this holds:
+/// Reads a token from `file`, a path reported by the program that listens on the loopback port `port`. Any user could
+/// listen there, so the result is empty unless all of this holds:
 /// - The path is absolute, and leads to a plain file named `admin-token` or `root-token`.
 /// - The file belongs to this process's user, or that user is root.
 /// - Only the file's owner or root listens at the port.

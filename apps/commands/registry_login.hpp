@@ -19,7 +19,7 @@ class registry_login {
                  ice::admin_client::purpose session_purpose, agent_client::need needs = agent_client::need::replica)
       : properties_{std::move(properties)}, purpose_{session_purpose}, needs_{needs} {}
 
-  /// Looks for the grid at the first call.
+  /// Returns the grid's address. The first call looks it up, and later calls return the same result.
   [[nodiscard]] const result<grid_address>& address();
   /// Logs in at the first call. If that fails, later calls return the same error.
   [[nodiscard]] const result<ice::admin_client>& client();

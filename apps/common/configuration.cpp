@@ -103,7 +103,8 @@ result<void> choose_instance_name(configuration& loaded, const config::start_opt
   return {};
 }
 
-/// Skips the properties that begin with `IceGrid.`. The code that reads the daemon's settings checks those.
+/// Warns of properties that Ice does not know. Skips the properties that begin with `IceGrid.`. The code that reads the
+/// daemon's settings checks those.
 void warn_of_unknown_ice_properties(configuration& loaded) {
   for (const auto& [name, value] : loaded.properties) {
     if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;
@@ -127,7 +128,8 @@ void warn_of_overrides_by_environment(const property_arguments& arguments, const
   }
 }
 
-/// A tool's files may have the settings of other programs, so only its command line gets warnings.
+/// Translates Ice 3.8 properties to their Ice 3.7 equivalents. Only command-line properties cause warnings, because a
+/// tool may share its files with other programs.
 void translate_for_tool(const property_arguments& arguments, config::property_map& properties) {
   std::vector<std::string> warnings;
   config::translate_ice_38(properties, warnings);
@@ -171,7 +173,7 @@ result<config::property_map> load_tool_properties(std::string_view program, cons
   if (!loaded) return fail(loaded.error());
   for (const auto& warning : loaded->sources.warnings()) print_warning(program, warning);
   translate_for_tool(arguments, loaded->properties);
-  // The file may be a registry's, whose plug-ins would find no facade here.
+  // Drop registry plug-ins. The file may be a registry's configuration, and those plug-ins cannot run in a tool.
   return ice::without_registry_plugins(std::move(loaded->properties));
 }
 

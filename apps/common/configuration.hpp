@@ -24,7 +24,8 @@ struct configuration {
   [[nodiscard]] std::string explain(const std::string& message) const { return sources.explain(message, properties); }
 };
 
-/// Returns the properties that apply unless they are among the given ones.
+/// Returns default properties, which may depend on those that the user has `given`. A given property overrides its
+/// default.
 using property_defaults = std::function<result<config::property_map>(const config::property_map& given)>;
 
 /// Loads and checks the properties of a daemon. If a master has no instance name, this function chooses one, and may

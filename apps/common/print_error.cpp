@@ -24,13 +24,14 @@ void print_diagnostic(std::string_view program, std::string_view severity, std::
   (void)std::fputs(fmt::format("{}: {}: {}\n", program, severity, printable(line)).c_str(), stderr);
 }
 
-/// Absent without `--json`.
+/// The errors collected for `print_json_errors`, or nullopt without `--json`.
 std::optional<boost::json::array>& kept_errors() {
   static std::optional<boost::json::array> errors;
   return errors;
 }
 
-/// `fwide` returns 0 until the stream's first use. Unlike `ftell`, this also works for a pipe.
+/// Whether anything has been written to standard output. `fwide` returns 0 until the stream's first use. Unlike
+/// `ftell`, this also works for a pipe.
 bool has_written_output() { return std::fwide(stdout, 0) != 0; }
 
 }  // namespace

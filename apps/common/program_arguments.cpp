@@ -40,7 +40,8 @@ result<void> parse_options(CLI::App& app, std::string_view program, std::vector<
     if (!word.starts_with("-")) return fail(errc::invalid_argument, "{}: {}", word, stray_message);
     const auto name = word.substr(0, word.find('='));
     auto meant = names_like(name, long_options_of(app));
-    if (name == "--user" && app.get_option_no_throw("--as") != nullptr) meant = {"--as"};  // as in docker and sudo
+    // Docker and sudo call this option --user.
+    if (name == "--user" && app.get_option_no_throw("--as") != nullptr) meant = {"--as"};
     const auto advice = meant.empty() ? fmt::format("{} --help lists the options", program) : did_you_mean(meant);
     return fail(errc::invalid_argument, "{}: no such option; {}", word, advice);
   }

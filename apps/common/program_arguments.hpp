@@ -31,7 +31,7 @@ namespace muster::config {
   return argument == "-h" || argument == "--help";
 }
 
-/// Such as "--json", for each option that has a long name.
+/// Returns the long name of each option, such as "--json".
 [[nodiscard]] std::vector<std::string> long_options_of(const CLI::App& app);
 
 /// Adds `--version`, and makes `--help` an ordinary flag. The caller reads both with `CLI::App::count`.
@@ -39,13 +39,14 @@ void add_help_and_version_flags(CLI::App& parser);
 
 void add_json_option(CLI::App& parser, bool& writes_json, const char* description = "Write the result as JSON.");
 
-/// Adds `--agent`, which appends `agent_property`.
+/// Adds the option `--agent`, whose value is appended to `properties` as `agent_property`.
 CLI::Option* add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
 
 /// The title under which the help lists the options of `add_connection_options`.
 inline constexpr const char* connection_options_title = "Connection options";
 
-/// Adds the options that say where and as whom to log in. Each appends its property.
+/// Adds the options that select the grid and the login, such as `--locator` and `--username`. Each option appends its
+/// value to `properties`.
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
 
 /// `--stable` and `--allow-down`, for the commands that deploy.
@@ -55,10 +56,12 @@ void add_down_option(CLI::App& parser, bool& allows_down_nodes);
 /// CLI11's validator for `--delay`. Returns the error message, or an empty string for a valid value.
 [[nodiscard]] std::string check_delay(const std::string& value);
 
-/// CLI11's transformer for an option whose bare number counts `unit`s. It turns a time with a unit into that number.
+/// Returns a CLI11 transformer that converts a time to a number of `unit`s: for seconds, `2m` becomes 120. A bare
+/// number is left unchanged.
 [[nodiscard]] CLI::Validator time_as_number_of(duration unit);
 
-/// Like `CLI::Range`, whose own message would quote a transformed value, and not what the user has typed.
+/// Returns a range validator that fails with `complaint`. The message of `CLI::Range` would quote the transformed value
+/// instead of what the user typed.
 template <typename Number>
 [[nodiscard]] CLI::Validator number_from_to(Number least, Number most, const char* complaint) {
   const auto check = [range = CLI::Range(least, most), complaint](std::string& value) {

@@ -23,7 +23,8 @@ void find_trusted_certificates() {
   const char* const file_variable = X509_get_default_cert_file_env();
   if (std::getenv(file_variable) != nullptr || std::getenv(X509_get_default_cert_dir_env()) != nullptr) return;
   if (exists(X509_get_default_cert_file()) || exists(X509_get_default_cert_dir())) return;
-  // Only a variable reaches every user of OpenSSL in this process, including Ice's plug-in.
+  // Set an environment variable, because only that reaches every user of OpenSSL in this process, including Ice's
+  // plug-in.
   const auto* const found = std::find_if(certificate_files.begin(), certificate_files.end(), exists);
   if (found != certificate_files.end()) os::environment::set_private_variable(file_variable, *found);
 }

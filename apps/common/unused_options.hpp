@@ -14,7 +14,7 @@ namespace muster::apps {
 
 /// Prints the message unless there has been a warning about this option or property.
 void print_warning_once(std::string_view name, const std::string& message);
-/// `name` is an option or a property. `circumstance` continues the sentence "NAME has no effect".
+/// Prints the warning "NAME has no effect CIRCUMSTANCE", once per name. `name` is an option or a property.
 void warn_of_unused(std::string_view name, std::string_view circumstance);
 /// Calls `warn_of_unused` for each argument whose name begins with one of the prefixes.
 void warn_of_unused_among(const property_arguments& arguments, std::initializer_list<std::string_view> prefixes,

@@ -12,7 +12,7 @@ namespace muster::config {
 
 class verb_parser;
 
-/// The options of `muster agent`, as they were given. An empty text is an option that was left out.
+/// The options of `muster agent`, as they were given. An omitted option is an empty string.
 struct agent_options {
   bool is_dev{false};
   bool is_server{false};

@@ -63,7 +63,7 @@ struct bind_candidate {
   friend auto operator<=>(const bind_candidate&, const bind_candidate&) = default;
 };
 
-/// Returns nothing if this machine has no route to the host.
+/// Returns the local address from which this machine reaches the host, or nullopt if there is no route.
 std::optional<bind_candidate> candidate_toward(const std::string& numeric_host, std::size_t server_index,
                                                const os::local_network& network) {
   using kind = bind_candidate::kind;
@@ -188,7 +188,7 @@ result<void> plan_identity(agent_plan& plan) {
 
 result<std::string> default_data_folder() {
   if (::geteuid() == 0) return "/var/lib/muster-agent";
-  // No other thread runs yet.
+  // `getenv` is safe here, because no other thread runs yet.
   const char* state = std::getenv("XDG_STATE_HOME");  // NOLINT(concurrency-mt-unsafe)
   const char* home = std::getenv("HOME");             // NOLINT(concurrency-mt-unsafe)
   if (state != nullptr && *state == '/') return fmt::format("{}/muster-agent", state);
@@ -205,7 +205,8 @@ std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std
 /// Requires a certificate with a role at the server endpoints. Otherwise anybody could register an adapter.
 void restrict_server_endpoints(const config::property_map& given, config::property_map& out) {
   const std::string adapter_rule = "IceSSL.TrustOnly.Server.IceGrid.Registry.Server";
-  // Only a rule of IceSSL combines with the operator's own rules, and leaves a plug-in's certificate verifier in place.
+  // If the operator has trust rules or a plug-in, use an IceSSL rule instead of Muster's own role check. Only an IceSSL
+  // rule combines with the other rules, and leaves a plug-in's certificate verifier in place.
   const bool has_own_rules = std::ranges::any_of(given, [&](const auto& property) {
     const std::string& name = property.first;
     return name == "IceSSL.TrustOnly" || name == "IceSSL.TrustOnly.Server" || name == adapter_rule ||
@@ -289,7 +290,7 @@ result<agent_plan> plan_agent(const config::agent_command_line& line) {
     if (!folder) return fail(folder.error());
     options.data = *folder;
   }
-  // A daemon changes its working directory.
+  // Make the paths absolute, because a daemon changes its working directory.
   for (auto* path : {&options.data, &options.tls, &options.services}) {
     std::error_code ignored;
     if (!path->empty()) *path = std::filesystem::absolute(*path, ignored).lexically_normal().string();
@@ -348,7 +349,7 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
       {"Muster.Agent.Http.Anonymous", options.is_insecure && !options.requires_token ? "register" : "none"},
       {"Muster.Agent.Dns.Endpoint", catalog::authority_of(options.client, agent_dns_port)},
   };
-  // With --dev, programs run as the user who tries them, and so they can read that user's files.
+  // With --dev, programs run as the user who started the agent, even root, so that they can read that user's files.
   if (options.is_dev && ::geteuid() == 0) {
     out.insert({{"IceGrid.Node.AllowRunningServersAsRoot", "1"}, {"Muster.Node.DefaultUser", "root"}});
   }

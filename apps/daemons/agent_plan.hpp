@@ -31,9 +31,9 @@ struct agent_plan {
   [[nodiscard]] bool trusts_network() const noexcept { return options.is_insecure && is_beyond_loopback; }
 };
 
-/// Reads the certificate and looks at this machine's addresses, but changes nothing. With --dev, the caller sets the
-/// folder for the data. Fails with one sentence if the start would be unsafe, and with `unavailable` if a route or a
-/// name is missing.
+/// Checks the options and fills in their defaults. It reads the certificate and this machine's addresses, but changes
+/// nothing. With --dev, the caller must set the data directory. Fails if the options are invalid or unsafe. The error
+/// is `unavailable` if a --join host cannot be resolved or has no route.
 [[nodiscard]] result<agent_plan> plan_agent(const config::agent_command_line& line);
 
 /// Fails with `unavailable` while the machine lacks an address at which the agent is to listen.
@@ -42,13 +42,14 @@ struct agent_plan {
 /// Whether the route to the servers now uses a local address other than the plan's `bind`. It may block.
 [[nodiscard]] bool has_moved(const agent_plan& plan);
 
-/// Notes whether the `given` properties take the agent beyond loopback, and fails if the options do not allow that.
+/// Sets `plan.is_beyond_loopback` if a `given` property uses a non-loopback address. Fails if the options do not allow
+/// such an address.
 [[nodiscard]] result<void> consider_properties(agent_plan& plan, const config::property_map& given);
 
-/// The properties that the plan stands for. Some follow from those that the user has `given`.
+/// Translates the plan into properties. Some values depend on the properties that the user has `given`.
 [[nodiscard]] config::property_map properties_of(const agent_plan& plan, const config::property_map& given);
 
-/// Says whether the agent has joined, where it listens, whom it trusts, and what to try next.
+/// Returns the agent's startup banner: whether it has joined, where it listens, whom it trusts, and what to try next.
 [[nodiscard]] std::string greeting_of(const agent_plan& plan, const config::node_settings& settings,
                                       const first_contact& contact);
 

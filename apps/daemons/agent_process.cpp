@@ -59,7 +59,7 @@ agent_process::~agent_process() {
   http_.reset();
   https_.reset();
   dns_.reset();
-  driver_.stop();  // it wakes both front ends, so it must stop first
+  driver_.stop();  // the driver calls both front ends, so stop it before they are destroyed
 }
 
 result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,

@@ -23,12 +23,14 @@ class agent_process {
   agent_process& operator=(const agent_process&) = delete;
   ~agent_process();
 
-  /// The node must have locked its directory. See `machine_watch` for `on_address_lost`.
+  /// Loads the agent's state and opens its ports. The node must already have locked its directory. See `machine_watch`
+  /// for `on_address_lost`.
   [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
                                   std::function<void()> on_address_lost, os::passed_sockets inherited);
-  /// After `open`: reads the folder of definitions again, and logs the outcome. Any thread may call it.
+  /// Reads the directory of service definitions again, and logs the outcome. Any thread may call it after `open`.
   void read_definitions();
-  /// Before a reload, while the node still has its sessions: answers the open requests, and returns the sockets.
+  /// Prepares a reload: answers the open requests, and returns the sockets for the next process. Call it while the node
+  /// still has its sessions with the replicas.
   [[nodiscard]] os::passed_sockets hand_over();
 
   [[nodiscard]] agent_runtime::agent_driver& driver() noexcept { return driver_; }
@@ -46,7 +48,7 @@ class agent_process {
   const config::agent_settings& settings_;
   registry_process* const collocated_;
   event_log& log_;
-  os::passed_sockets inherited_;  ///< only during `open`
+  os::passed_sockets inherited_;  ///< the previous process's sockets; set only during `open`
   agent_runtime::agent_driver driver_;
   std::optional<agent_runtime::machine_watch> machine_;
   agent_runtime::agent_front_end front_end_;

@@ -12,7 +12,7 @@ namespace muster::apps {
 /// A replica's membership in a cluster of actors. It leaves the cluster when it is destroyed.
 class cluster_front_end {
  public:
-  /// Returns null if there is no property `cluster.*`.
+  /// Joins the cluster that the `cluster.*` properties configure. Returns null if there are none.
   [[nodiscard]] static result<std::unique_ptr<cluster_front_end>> join(const config::property_map& properties,
                                                                        const std::string& replica_name, event_log& log);
 

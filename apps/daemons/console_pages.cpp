@@ -2,7 +2,7 @@
 
 namespace muster::apps {
 
-/// console/embed.cmake writes this function.
+/// Returns the content of an embedded console file. console/embed.cmake generates the definition.
 std::string_view console_file(std::string_view name);
 
 os::http_routes console_pages() {

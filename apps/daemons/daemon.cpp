@@ -35,7 +35,7 @@ result<void> examine_successor(const daemon_description& description, const os::
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
   if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
-  // Only since this release does the trial run check the stored data.
+  // Reject a downgrade to a release whose trial run does not check that it can read the stored data.
   if (!catalog::is_at_least(version->substr(name.size()), catalog::release_with::state_check_on_reload)) {
     return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
                 *version);
@@ -65,7 +65,7 @@ std::string service_status(const daemon_description& description, std::string_vi
   return fmt::format("{}; at {} the reload {}", serves, api::to_time_text(os::wall_clock_ms()), reload_outcome);
 }
 
-int stand_trial(const daemon_description& description) {
+int run_trial(const daemon_description& description) {
   struct : event_log {
     [[nodiscard]] bool wants(severity /*level*/) const noexcept override { return false; }
     void write(const event& /*entry*/) override {}
@@ -129,7 +129,7 @@ int serve(const daemon_description& description, const os::own_program& program,
   }
   auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
   std::optional running_listener{*std::move(listener)};
-  if (wants_reload) running_listener.reset();  // later signals wait for the successor
+  if (wants_reload) running_listener.reset();  // later signals stay pending for the new process
   if (reason.empty() && wants_reload && !wants_stop) {
     log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
     reason = program.replace(process->hand_over()).message;
@@ -209,14 +209,14 @@ bool lifetime::ends_within(std::chrono::milliseconds timeout) {
 }
 
 int run_daemon(const daemon_description& description) {
-  // If a host is still unusable afterwards, the daemon reports that when it opens the endpoint.
+  // Ignore a failure of this wait. The daemon reports an unusable host when it opens the endpoint.
   (void)await_network(description.program,
                       [&] { return check_own_hosts(description.hosts, description.loaded_configuration.properties); });
   // Block the signals and fork before other threads exist: new threads inherit the signal mask, and a fork copies only
   // the calling thread.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR2});
-  if (os::own_program::is_on_trial() && description.check_configuration) return stand_trial(description);
+  if (os::own_program::is_on_trial() && description.check_configuration) return run_trial(description);
   const os::own_program program;
   auto inherited = program.is_successor() ? os::passed_sockets::find() : os::passed_sockets{};
   std::optional<os::daemon_link> link;

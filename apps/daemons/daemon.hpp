@@ -31,13 +31,15 @@ class lifetime {
   /// Asks the daemon to end. Only the reason of the first call is kept. An empty reason means a clean stop.
   void end(std::string reason);
   void reach(milestone& awaited);
-  /// Sets what SIGHUP does; `handler` must not block. A signal that has come without a handler is passed to it at once.
+  /// Sets what SIGHUP does; `handler` must not block. If a SIGHUP arrived while no handler was set, `handler` is called
+  /// at once.
   void on_hangup(std::function<void()> handler);
   void hang_up();
   /// `handler` gets the reason for each rejected reload, and must not block.
   void on_reload_refused(std::function<void(std::string)> handler);
   void refuse_reload(const std::string& reason);
-  /// A reload is rejected if the new certificate is unusable, unless the present one is unusable too.
+  /// Records whether the current certificate is unusable. If it is, a reload is allowed even with an unusable new
+  /// certificate.
   void set_has_unusable_certificate(bool has_one) noexcept { has_unusable_certificate_ = has_one; }
   [[nodiscard]] bool has_unusable_certificate() const noexcept { return has_unusable_certificate_; }
   /// Whether SIGINT has arrived after an earlier signal to stop.
@@ -81,7 +83,8 @@ class daemon_process {
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void start() = 0;
-  /// Before a reload, or after a failure: ends what must end cleanly, and leaves a node's servers running.
+  /// Shuts down for a reload or after a failure, but leaves a node's servers running. Returns the sockets for the next
+  /// process.
   [[nodiscard]] virtual os::passed_sockets hand_over() { return {}; }
   /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
@@ -105,7 +108,8 @@ struct daemon_description {
 /// before any other thread is started.
 [[nodiscard]] int run_daemon(const daemon_description& description);
 
-/// A reload keeps the command line, but must not repeat `--force` or `--initdb-from-replica`: the grid has moved on.
+/// Clears `--force` and `--initdb-from-replica` in a reloaded process. A reload keeps the command line, but repeating a
+/// recovery could discard changes that were made since.
 void drop_recovery_after_reload(config::start_options& start);
 
 /// Prints why a daemon does not start, and returns the exit code.

@@ -22,8 +22,8 @@ bool has_tls_locator(const config::property_map& properties) {
   return ice::has_secure_endpoint(config::value_of(properties, "Ice.Default.Locator"));
 }
 
-/// Without roles, a grid may have one CA for server certificates and another for client certificates, or may not verify
-/// clients at all.
+/// Returns the certificate requirements that all daemons share. They are weaker without Muster.Tls.RequireRoles,
+/// because such a grid may use separate CAs for servers and clients, or may not verify clients at all.
 net::certificate_needs needs_of_any_daemon(const config::property_map& properties) {
   const auto number = [&](std::string_view name) { return config::parse_integer(config::value_of(properties, name)); };
   const bool has_roles = number("Muster.Tls.RequireRoles").value_or(0) > 0;
@@ -47,7 +47,8 @@ net::certificate_needs certificate_needs_of(const config::registry_settings& set
 
 net::certificate_needs certificate_needs_of(const config::node_settings& settings,
                                             const config::property_map& properties) {
-  // A node does not listen at `IceGrid.Node.Endpoints`. The replicas answer on the connections that it opens.
+  // `IceGrid.Node.Endpoints` needs no server certificate, because a node does not listen there. The replicas use the
+  // connections that the node opens.
   auto needs =
       settings.registry ? certificate_needs_of(*settings.registry, properties) : needs_of_any_daemon(properties);
   needs.as_server |= settings.agent && settings.agent->https;

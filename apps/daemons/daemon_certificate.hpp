@@ -13,7 +13,7 @@ namespace muster::apps {
 
 [[nodiscard]] net::certificate_needs certificate_needs_of(const config::registry_settings& settings,
                                                           const config::property_map& properties);
-/// Includes the needs of a collocated replica.
+/// Returns what a node's certificate must be valid for, including the needs of a collocated replica.
 [[nodiscard]] net::certificate_needs certificate_needs_of(const config::node_settings& settings,
                                                           const config::property_map& properties);
 

@@ -13,8 +13,8 @@ inline constexpr const char* daemon_exit_status =
     "0 stopped on request; 1 an option or a property is invalid, or the start failed. One line on standard error says "
     "why.";
 
-/// Some options apply to a node only if it also runs a replica of the registry. The help lists them under
-/// `registry_heading`.
+/// Adds the options that all daemons share. Some apply to a node only if it also runs a replica of the registry. The
+/// help lists them under `registry_heading`.
 void add_daemon_options(verb_parser& verb, registry_command_line& line, const std::string& registry_heading);
 
 /// Parses all options of `verb`, and completes the `line` that `add_daemon_options` was given.

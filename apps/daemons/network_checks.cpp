@@ -24,7 +24,8 @@ result<void> check_own_host(const configured_host& own, const config::property_m
   if (own.needs == host_need::nothing) return {};
   if (own.needs == host_need::any_network) {
     const auto network = os::read_local_network();
-    if (!network.has_carrier || !network.external.empty()) return {};  // without a carrier, it may stay offline
+    // Do not wait if no link is up: the machine may stay offline.
+    if (!network.has_carrier || !network.external.empty()) return {};
     return fail(errc::unavailable, "{}: this machine has no address to publish", own.setting);
   }
   const auto addresses = os::addresses_of(own.host);
@@ -33,7 +34,7 @@ result<void> check_own_host(const configured_host& own, const config::property_m
   for (const auto& address : *addresses) {
     const auto* family = address.find(':') == std::string::npos ? "Ice.IPv4" : "Ice.IPv6";
     const bool is_disabled = own.needs == host_need::all_addresses && config::value_of(properties, family) == "0";
-    // If ::1 is missing, the machine has no IPv6.
+    // Do not wait for ::1. If it is missing, the machine has no IPv6 at all.
     if (is_disabled || address == "::1" || os::may_be_own_address(address)) continue;
     return fail(errc::unavailable, "{}: this machine does not have the address {}", own.setting, address);
   }
@@ -90,7 +91,8 @@ result<void> check_own_hosts(const std::vector<configured_host>& hosts, const co
 }
 
 result<void> await_network(std::string_view program, const std::function<result<void>()>& check) {
-  // This exceeds StartLimitIntervalSec of muster-registry@.service, so a late network never exhausts the start limit.
+  // Wait longer than StartLimitIntervalSec of muster-registry@.service, so that restarts caused by a late network never
+  // reach systemd's start limit.
   constexpr std::chrono::minutes wait_max{2};
   const auto must_wait = [](const result<void>& found) { return !found && found.error().code == errc::unavailable; };
   auto outcome = check();
@@ -105,7 +107,7 @@ result<void> await_network(std::string_view program, const std::function<result<
       cause = outcome.error().message;
       print_error(program, fmt::format("{}; waiting up to {} minutes for the network", cause, wait_max.count()));
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because no event tells of a name
+    std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because DNS can only be polled
   }
   return outcome;
 }

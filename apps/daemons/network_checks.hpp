@@ -37,8 +37,8 @@ struct daemon_parts {
 /// The hosts on which a daemon listens, and those that it publishes.
 [[nodiscard]] std::vector<configured_host> own_hosts_of(const config::property_map& properties, daemon_parts parts);
 
-/// Fails with `unavailable` while the machine lacks what a host needs, or with `invalid_argument` if a malformed host
-/// makes waiting useless. Blocks while it resolves names.
+/// Checks that this machine has the addresses that the hosts need. Fails with `unavailable` if one is missing for now,
+/// or with `invalid_argument` if a host is malformed. Blocks while it resolves names.
 [[nodiscard]] result<void> check_own_hosts(const std::vector<configured_host>& hosts,
                                            const config::property_map& properties);
 

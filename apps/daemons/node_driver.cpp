@@ -225,7 +225,8 @@ local_locator::node_access node_driver::access() {
 
 std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std::string_view preferred) {
   auto replicas = view()->replicas;
-  // Each node has its own order among equals, which spreads the nodes over the replicas.
+  // Sort the best replicas first. Ties are broken by a hash that includes the node's name, which spreads the nodes over
+  // the replicas.
   std::ranges::sort(replicas, {}, [&](const grid_node::replica_contact& replica) {
     const auto& name = replica.address.name;
     return std::tuple{replica.is_outdated, replica.is_silent, name != preferred,

@@ -34,19 +34,20 @@ class node_driver {
 
   /// Locks the data directory.
   [[nodiscard]] result<void> open();
-  /// Call it before `start`. The servers get this locator, which must outlive the driver's stop.
+  /// Makes the node's servers use this locator. Call it before `start`. The locator must stay valid until the driver
+  /// has stopped.
   void use_local_locator(local_locator::server& locator) noexcept { local_locator_ = &locator; }
-  /// The communicator must have a default locator. The node's servers use it too, unless there is a local locator.
-  /// `collocated_locator` is the locator of a registry that runs in this process, or null.
+  /// Starts the node. The communicator must have a default locator. The node's servers use it too, unless there is a
+  /// local locator. `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users, std::function<std::string()> certificate_warning);
-  /// The functions are called on the strand, and must not block.
+  /// The callbacks through which the node informs its agent. They run on the strand, and must not block.
   struct agent_inputs {
     std::function<void(node_protocol::session_event)> session;
     std::function<void(bool)> drained;
     std::function<void(std::vector<node_protocol::server_status>)> servers;
   };
-  /// Call it before `start`.
+  /// Connects the node to the agent in this process. Call it before `start`.
   void share_with_agent(agent_inputs inputs) { agent_ = std::move(inputs); }
   /// Whether the state files that `open` read mark the node as drained.
   [[nodiscard]] bool was_drained() const { return host_->files().was_drained; }
@@ -54,12 +55,13 @@ class node_driver {
   [[nodiscard]] const trust::revocations& stored_revocations() const { return found_.revoked; }
   /// Returns the node's current view of its grid, which is never null. Any thread may call it.
   [[nodiscard]] std::shared_ptr<const grid_node::grid_view> view() const { return view_.load(); }
-  /// Call it on the thread that calls `start`.
+  /// Returns the state of the connections to the replicas. Call it on the thread that calls `start`.
   [[nodiscard]] first_contact contact();
   [[nodiscard]] uuid database() const { return view()->database; }
-  /// Call it after `open`.
+  /// Returns the tools with which the agent starts processes. Call it after `open`.
   [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }
-  /// These act on a session that the agent has heard of. Any thread may call them.
+  /// Let the agent send on, or close, one of the node's sessions with a replica. Any thread may call these two
+  /// functions.
   void send_for_agent(node_protocol::link_id link, const bytes& content);
   void close_for_agent(node_protocol::link_id link);
   /// Adds a locator at which to search for replicas. Call it after `start`.
@@ -77,9 +79,9 @@ class node_driver {
   [[nodiscard]] std::function<void(uuid, uuid)> grid_changer();
   /// Blocks until all servers have stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
-  /// Lets a slow `stop` say on standard error what it waits for, and kill the servers at a second Ctrl-C.
+  /// Makes a slow `stop` print a notice on standard error, and kill the servers at a second Ctrl-C.
   void make_stop_interactive() noexcept { is_stop_interactive_ = true; }
-  /// Leaves the servers running. A later `stop` does nothing.
+  /// Stops the node but leaves its servers running. A later `stop` does nothing.
   void hand_over() { end_with(&grid_node::node::handle_reload); }
 
   /// Reached when the node has installed the servers that the registry has assigned to it.
@@ -127,7 +129,7 @@ class node_driver {
   std::optional<grid_node::node> core_;
   /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
   std::vector<task> early_inputs_;
-  std::optional<os::revocation_gate> gate_;  ///< only where the grid has roles
+  std::optional<os::revocation_gate> gate_;  ///< set only if Muster.Tls.RequireRoles is on
   std::optional<ice::replica_connector> links_;
   std::optional<ice::replica_search> search_;
   std::optional<ice::server_calls> calls_;

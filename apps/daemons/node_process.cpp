@@ -35,8 +35,8 @@ constexpr std::chrono::seconds own_replica_timeout{1};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 constexpr std::chrono::seconds replica_retry_delay{30};
 
-/// Fails if this program could not read what the running one has stored. A damaged state file does not count, because
-/// a start goes on without it.
+/// Before a reload: fails if this binary cannot read the data that the running daemon has stored. A corrupt state file
+/// is ignored, because a daemon starts without it anyway.
 result<void> check_stored_data(const config::node_settings& settings) {
   std::vector<std::filesystem::path> files;
   for (const char* name : {"grid", "plans", "address", "locator-port", "locator-answers", "locator-objects",
@@ -79,17 +79,17 @@ node_process::~node_process() {
   if (agent_) agent_->driver().say_farewell();
   driver_.stop();
   os::passed_sockets unused;
-  if (locator_) locator_->stop(unused);  // the servers have needed it until now
+  if (locator_) locator_->stop(unused);  // stop it only now, because stopping servers still use it
   agent_.reset();
   inspector_.close();  // destroys the communicator
-  registry_.reset();   // it calls the driver
+  registry_.reset();   // the registry calls `driver_`, so destroy it first
 }
 
 os::passed_sockets node_process::hand_over() {
   if (registry_) registry_->leave_rollouts();
   auto sockets = agent_ ? agent_->hand_over() : os::passed_sockets{};
   if (locator_) locator_->stop(sockets);
-  // The agent ends first, or it would store that it has lost its replicas.
+  // Stop the agent before the node closes its sessions. Otherwise the agent would record that it has lost its replicas.
   if (agent_) agent_->driver().stop(/*is_reload=*/true);
   driver_.hand_over();
   agent_.reset();
@@ -102,8 +102,9 @@ result<void> node_process::check() {
   if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
     return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
   }
-  // If the certificate is unusable already, a reload loses nothing, and an upgrade must still be possible. An older
-  // parent process does not report its certificate's state, and expects this check only in a grid with roles.
+  // Reject an unusable certificate, unless the running daemon's is unusable too: then a reload loses nothing, and an
+  // upgrade must stay possible. An older daemon does not report its certificate's state. In that case, reject only if
+  // the grid requires roles.
   const bool may_be_unusable =
       os::own_program::has_parent_unusable_certificate().value_or(!ice::requires_roles(*communicator_));
   if (const auto status = certificate_.status(); !status.is_usable() && !may_be_unusable) {
@@ -146,7 +147,8 @@ result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
 }
 
 void node_process::start_local_locator() {
-  // Prefer the agent's source replica. It is connected to the most machines, and so knows the most adapters.
+  // Prefer the replica from which the agent gets its service data. It is connected to the most machines, and so knows
+  // the most adapters.
   const auto replicas = [this] {
     return driver_.replica_locators(agent_ ? agent_->driver().current()->source_name : settings_.name);
   };
@@ -183,7 +185,7 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
   return {};
 }
 
-// Fails if the replica's disk is failing, because its first write would end the whole agent again. A grid's only
+// Fails if the replica's disk is failing, because its first write would make the whole agent exit. A grid's only
 // replica starts anyway, because it can answer lookups until that write.
 result<void> node_process::check_replica_disk() const {
   if (!settings_.agent || driver_.view()->known_replicas < 2) return {};
@@ -234,10 +236,11 @@ std::string node_process::check_certificate() {
 }
 
 void node_process::start() {
-  check_certificate();  // the driver repeats this, but it may start late
+  check_certificate();  // check now, because the driver's periodic check may start much later
   if (registry_) {
     registry_->start();
-    // An agent must report to the other replicas, even if its own cannot serve without a master.
+    // If the collocated replica is slow to become ready, start the node first. An agent must report to the other
+    // replicas even while its own replica waits for a master.
     const bool may_start_first = (agent_ || registry_->has_lost_database()) && communicator_->getDefaultLocator();
     const bool starts_first = may_start_first && !lifetime_.wait(registry_ready_, own_replica_timeout);
     if (starts_first && !lifetime_.ends_within(/*timeout=*/{})) start_driver(/*collocated_locator=*/nullptr);
@@ -280,7 +283,8 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
           R"(any:{} -h "{}" -p {})", ice::is_secure(endpoints.front()) ? "ssl" : "tcp", address->host, address->port));
       driver_.add_locator(locator->ice_endpoints(found->ice_getEndpoints()));
     } catch (const Ice::LocalException&) {
-      // The file may be corrupt, since an old one has no checksum. It is rewritten when the next replica answers.
+      // Skip an invalid address. It can come from a corrupt file of an old release, which has no checksum. The file is
+      // rewritten when the next replica answers.
     }
   }
 }
@@ -341,7 +345,8 @@ void node_process::deploy() {
   auto outcome = attempt();
   for (bool is_first = true; !outcome && may_pass(outcome.error().code); is_first = false) {
     if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", outcome.error().message));
-    // An administrator may hold the update lock for hours, and the stored application is served meanwhile.
+    // Report readiness without waiting for the update lock, which an administrator may hold for hours. The stored
+    // application is served meanwhile.
     if (outcome.error().code == errc::locked) print_ready_lines();
     notify_ready();
     if (lifetime_.ends_within(deploy_retry_delay)) return;

@@ -22,9 +22,10 @@ class node_process final : public daemon_process {
                std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime);
   ~node_process() override;
 
-  /// This text is printed once the daemon serves, or has waited some seconds for a replica.
+  /// Sets the function that builds the startup banner. The banner is printed once the daemon serves, or has waited a
+  /// few seconds for a replica.
   void set_greeting(std::function<std::string(const first_contact&)> write) { greeting_ = std::move(write); }
-  /// Call it before `open`; see `machine_watch`.
+  /// Sets what happens when the machine loses the agent's address; see `machine_watch`. Call it before `open`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
   void make_stop_interactive() noexcept { driver_.make_stop_interactive(); }
   [[nodiscard]] result<void> check() override;
@@ -36,7 +37,7 @@ class node_process final : public daemon_process {
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:
-  /// Also reads the accounts.
+  /// Creates the communicator, and calls `read_accounts`.
   [[nodiscard]] result<void> open_communicator();
   /// Fills `users_`, which maps the user in a server's descriptor to the operating system account that runs the server.
   [[nodiscard]] result<void> read_accounts();

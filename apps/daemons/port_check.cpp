@@ -52,7 +52,8 @@ std::vector<listener> listeners_of(const config::node_settings& settings, const 
 
 bool is_port_of_parent(std::uint16_t port) {
   const auto told = os::own_program::ports_of_parent();
-  // A parent that is still starting may have opened the port after it passed on its list of ports.
+  // Also check the running daemon's sockets: if it is still starting, it may have opened the port after it sent its
+  // list.
   return (told && told->contains(port)) || os::listens_on(::getppid(), port);
 }
 

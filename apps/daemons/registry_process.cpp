@@ -35,7 +35,7 @@
 namespace muster::apps {
 namespace {
 
-// Waits for one step of the shutdown, but not for a disk or a peer that hangs.
+// Waits for one step of the shutdown, with a timeout in case a disk or a peer hangs.
 void await_stop_step(const std::function<void(std::function<void()>)>& begin, event_log& log) {
   constexpr std::chrono::seconds stop_timeout{5};
   auto promise = std::make_shared<std::promise<void>>();
@@ -509,7 +509,7 @@ void registry_process::start() {
 
 registry_process::~registry_process() {
   leave_rollouts();
-  import_.reset();  // it proposes changes, which a master refuses during a handover
+  import_.reset();  // stop it first, because a master rejects its changes during a switchover
   if (core_) core_->pass_role_on();
 }
 

@@ -56,7 +56,8 @@ struct replica_setup {
   [[nodiscard]] result<void> open_passwords(std::string_view property, const std::string& file,
                                             std::unique_ptr<os::crypt_password_worker>& worker,
                                             ice::password_check& check);
-  /// Afterwards neither Ice nor a plug-in calls into the replica. It may be called repeatedly.
+  /// Destroys the communicator, so that neither Ice nor a plug-in calls into the replica any more. It may be called
+  /// repeatedly.
   void close_communicator();
 
   const config::registry_settings settings;
@@ -71,7 +72,7 @@ struct replica_setup {
   ice::registry_host_options host_options{};
   ice::verifier_sources passwords{};
   workers own_workers{};
-  std::unique_ptr<net::tls_files> https_files{};  ///< the front ends take it over
+  std::unique_ptr<net::tls_files> https_files{};  ///< ownership moves to `replica_front_ends`
   std::shared_ptr<ice::plugin_facade> facade{};   ///< plug-ins keep it until the process ends
   Ice::CommunicatorPtr communicator{};
   std::optional<ice::icegrid_bridge> bridge{};
@@ -82,7 +83,8 @@ struct replica_storage final : registry::diverged_tail_files {
   replica_storage(os::data_directory locked, const config::registry_settings& own)
       : directory{std::move(locked)}, settings{own} {}
 
-  /// A replica drops the tail of its replication log if the master lacks those changes. This saves it as a file.
+  /// Saves to a file the changes that the replica drops from the end of its replication log because the master lacks
+  /// them.
   result<std::string> save(const replication::save_tail& tail) override;
   result<std::vector<std::string>> find_undecided() override;
   result<std::string> save_database(const registry::backup& data) override;
@@ -111,7 +113,7 @@ class replica_core {
   void start();
   /// From now on the gateway gets each new view of the services.
   void attach_gateway(gateway::view_sink sink);
-  /// A master with an arbiter hands over to a slave. This waits for a few seconds at most.
+  /// On a master with an arbiter, performs a switchover to a slave. Blocks for a few seconds at most.
   void pass_role_on();
   void leave_rollouts() {
     if (has_started_) administration_->rollouts().leave();
@@ -119,11 +121,12 @@ class replica_core {
 
   [[nodiscard]] registry::service& service() const { return *service_; }
   [[nodiscard]] const ice::registry_host& host() const { return *host_; }
-  /// See `probes::address_watch::ports::publish`. Blocks until the background thread has done it.
+  /// Publishes the machine's current addresses, and returns the new internal proxy. Blocks until the background thread
+  /// has done so. See `probes::address_watch::ports::publish`.
   [[nodiscard]] catalog::encoded_proxy publish_current_addresses();
   [[nodiscard]] arbiter::port* arbiter() const { return workers_.arbiter.get(); }
   [[nodiscard]] front_end::http_front_end& http_front_end() { return *http_front_end_; }
-  /// Call it once, before `start`. The server must end before the core.
+  /// Opens the DNS port. Call it once, before `start`. Destroy the returned server before this object.
   [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen_for_dns();
 
  private:
@@ -140,16 +143,17 @@ class replica_core {
   event_log& log_{setup_.log};
   os::strand strand_{{.name = "replica"}};
   os::strand background_{{.name = "background"}};  ///< for slow work, such as opening endpoints and calling observers
-  os::strand routes_{{.name = "routes", .queue_max = 1024}};  ///< for the routes that sessions call
+  /// For API requests that arrive through Ice admin sessions.
+  os::strand routes_{{.name = "routes", .queue_max = 1024}};
   std::optional<ice::node_listener> nodes_;
   std::shared_ptr<registry::administration> administration_;
   std::optional<front_end::http_front_end> http_front_end_;
   std::optional<dns::dns_front_end> dns_front_end_;
   probes::service_prober prober_{settings_.services};
-  gateway::view_sink to_gateway_;  ///< belongs to `strand_`
+  gateway::view_sink to_gateway_;  ///< used only on `strand_`
   std::shared_ptr<ice::replica_transport> peers_;
   std::unique_ptr<ice::registry_host> host_;
-  std::unique_ptr<registry::service> service_;  ///< it holds callbacks into the members above, so it ends before them
+  std::unique_ptr<registry::service> service_;  ///< calls the members above, so it is destroyed before them
   replica_setup::workers workers_{std::move(setup_.own_workers)};
   bool has_started_{false};
 };
@@ -158,11 +162,11 @@ class replica_core {
 class replica_front_ends {
  public:
   replica_front_ends(replica_setup& setup, replica_core& core) : setup_{setup}, core_{core} {}
-  /// The front end refuses its queued requests while the HTTP server can still send the answers.
+  /// Stops the front end first, so that the HTTP server can still send the rejections of its queued requests.
   ~replica_front_ends() { core_.http_front_end().stop(); }
 
   [[nodiscard]] result<void> open(os::http_routes pages);
-  /// Call it after the core has started.
+  /// Announces the HTTP URL and starts the gateway to the cluster. Call it after the core has started.
   void start();
 
  private:
@@ -171,19 +175,20 @@ class replica_front_ends {
 
   replica_setup& setup_;
   replica_core& core_;
-  std::unique_ptr<cluster_front_end> cluster_;  ///< leaving may take a while, so the ports close first
+  std::unique_ptr<cluster_front_end> cluster_;  ///< destroyed after the ports close, because leaving can be slow
   std::unique_ptr<os::dns_server> dns_;
   std::unique_ptr<os::http_server> http_;
   std::unique_ptr<net::tls_files> https_files_{std::move(setup_.https_files)};  ///< renews the certificate of `http_`
 };
 
-/// Runs one registry replica. Each of its parts uses only those declared before it, and they end in reverse order.
+/// Runs one registry replica. Each of its parts uses only those declared before it, and they are destroyed in reverse
+/// order.
 class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
                    lifetime& process_lifetime)
       : setup_{std::move(settings), std::move(properties), process_lifetime, inspector{log}} {}
-  /// A master with an arbiter first hands over, while it still serves.
+  /// A master with an arbiter first performs a switchover, while it is still serving.
   ~registry_process() override;
 
   /// Checks password files, certificates and host names before it opens the database or any port.
@@ -195,7 +200,7 @@ class registry_process final : public daemon_process {
   /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
   [[nodiscard]] std::string locator() const;
 
-  /// Call it before `open`.
+  /// Connects the replica to the node in this process. Call it before `open`.
   void set_own_node(own_node node) { node_ = std::move(node); }
 
   /// See `rollout_requests::leave`.
@@ -212,7 +217,7 @@ class registry_process final : public daemon_process {
   [[nodiscard]] std::string trouble() const { return core_->service().current()->trouble; }
   [[nodiscard]] bool knows_services() const { return core_->service().current()->knows_services; }
 
-  /// For an agent in this process. Call them after `open`.
+  /// An agent in this process serves the replica's pages and routes through these functions. Call them after `open`.
   [[nodiscard]] os::http_routes pages();
   [[nodiscard]] std::string metrics_text();
   [[nodiscard]] front_end::http_front_end& http_front_end() { return core_->http_front_end(); }

@@ -18,7 +18,7 @@ namespace muster::apps {
                                                                             const config::registry_settings& settings,
                                                                             event_log& log);
 
-/// Writes a backup into a new folder `before-rejoin-N` of the directory, and returns its path.
+/// Writes a backup into a new subdirectory `before-rejoin-N`, and returns its path.
 [[nodiscard]] result<std::string> save_beside_database(const os::data_directory& directory,
                                                        const config::registry_settings& settings,
                                                        const registry::backup& data);
@@ -27,7 +27,7 @@ namespace muster::apps {
 /// unreadable. The file is then not overwritten, because the next start may be able to read it.
 [[nodiscard]] registry::kept_file open_roster_file(const os::data_directory& directory, event_log& log);
 
-/// Fails like `os::state_file::load`.
+/// Opens the state file `name` in the replica's directory. Fails with the errors of `os::state_file::load`.
 [[nodiscard]] result<registry::kept_file> open_kept_file(const os::data_directory& directory, const char* name,
                                                          event_log& log);
 

@@ -13,7 +13,8 @@ namespace muster::apps {
 /// `is_open` tells whether its client endpoints are open.
 [[nodiscard]] std::string waiting_reason(const registry::published_state& state, bool is_open);
 
-/// Logs each reason for waiting that lasts longer than an ordinary start or failover, once.
+/// Logs why the replica is waiting, if the wait lasts longer than an ordinary start or failover. Each wait is logged
+/// once.
 class wait_log {
  public:
   wait_log(std::function<std::string()> reason, event_log& log);

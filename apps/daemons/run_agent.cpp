@@ -18,7 +18,8 @@
 namespace muster::apps {
 namespace {
 
-/// A node that runs as root starts servers as other users, who must reach their folders below this one.
+/// The data directory is open to all users, because a node that runs as root starts servers as other users, and their
+/// directories are below it.
 constexpr mode_t data_folder_mode = 0755;
 
 /// Creates the agent's data directory. With --dev the directory is temporary, and the destructor removes it.
@@ -78,7 +79,8 @@ result<agent_plan> await_plan(std::string_view program, const config::agent_comm
   return usable.and_then([&] { return plan; });
 }
 
-/// ICE_CONFIG may name a client's file. With that file's locator, a --dev agent would not join its own replica.
+/// Makes a --dev agent ignore a locator from the file in ICE_CONFIG. That file may be a client's, and with its locator
+/// the agent would not join its own replica.
 void ignore_exported_locator(std::string_view program, property_arguments& arguments) {
   if (has_argument(arguments, "Ice.Config") || has_argument(arguments, "Ice.Default.Locator")) return;
   const auto exported = ice::load_properties({}).value_or(config::property_map{});
@@ -89,7 +91,8 @@ void ignore_exported_locator(std::string_view program, property_arguments& argum
   arguments.emplace_back("Ice.Default.Locator", "");
 }
 
-/// `own` has the properties that follow from the options, and `given` those that take precedence.
+/// Warns of options that have no effect, for example because a property overrides them. `own` has the properties
+/// derived from the options, and `given` has the user's explicit properties, which take precedence.
 void warn_of_unused_agent_options(const config::agent_command_line& line, const config::property_map& own,
                                   const config::property_map& given) {
   const auto& options = line.options;
@@ -138,7 +141,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   }
   if (!line->start.warns_of_security) warn_of_unused("--nowarn", "on an agent");
   if (line->options.is_dev) ignore_exported_locator(program, line->properties);
-  line->start.warns_of_security = false;  // the greeting says whom the agent trusts
+  line->start.warns_of_security = false;  // the startup banner already has the security warnings
   const auto load = [&](agent_plan& adapted) {
     return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start, [&](const auto& given) {
       return consider_properties(adapted, given).map([&] {

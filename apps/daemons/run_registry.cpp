@@ -26,7 +26,7 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
   if (!loaded) return fail_start(program, loaded.error());
   const auto parsed = config::read_registry_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
-  // Each connection is an open file, and a shell's soft limit is often 1,024.
+  // Raise the limit on open files. Each connection needs one, and a shell's soft limit is often only 1,024.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     files.rlim_cur = files.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &files);

@@ -16,7 +16,7 @@ struct page_entry {
   std::string command{};  ///< the full name of the command that the row stands for, if any
 };
 
-/// A section has any of prose, a list and code, in this order.
+/// A section of a command's page. Its prose, list and code are each optional, and are shown in this order.
 struct page_section {
   std::string title;
   std::string text{};
@@ -31,13 +31,13 @@ struct command_page {
   std::string description;
   std::vector<std::string> usage;
   std::vector<page_section> sections;
-  std::vector<std::string> related;  ///< the full names of the commands above and below it
+  std::vector<std::string> related;  ///< the full names of the parent command and the subcommands
 };
 
 /// The output of --help, in 80 columns.
 [[nodiscard]] std::string help_text(const command_page& page);
 
-/// Such as "muster-db-backup". It names the manual page, and the anchor in the reference.
+/// Returns the name of a command's manual page, such as "muster-db-backup". It is also the anchor in the reference.
 [[nodiscard]] std::string page_name(std::string_view command);
 /// The page for section 1 of the manual, in roff.
 [[nodiscard]] std::string man_page(const command_page& page, std::string_view version);

@@ -13,10 +13,11 @@ namespace {
 
 constexpr std::size_t terminal_columns = 80;
 constexpr std::size_t help_indent = 2;
-/// A longer term gets a line of its own, so that it does not narrow the texts of the others.
+/// The maximum width of a list's left column. A longer term gets a line of its own, so that the right column stays
+/// wide.
 constexpr std::size_t term_columns_max = 26;
 
-/// Fills the columns to the right of `indent`. The first line begins with `start` instead of spaces.
+/// Wraps a paragraph with a hanging indent. The first line begins with `start` instead of spaces.
 std::string hanging_paragraph(std::string start, std::size_t indent, std::string_view paragraph) {
   std::string out;
   for (const auto& line : wrapped(paragraph, terminal_columns - indent)) {
@@ -36,7 +37,7 @@ std::string help_list(const std::vector<page_entry>& entries) {
   for (const auto& entry : entries) {
     if (entry.term.size() <= term_columns_max) term_columns = std::max(term_columns, entry.term.size());
   }
-  // Short terms all get the same column, so that neighbouring lists line up.
+  // Give the left column a minimum width, so that neighbouring lists of short terms line up.
   constexpr std::size_t term_columns_min = 12;
   const std::size_t indent = help_indent + std::max(term_columns, term_columns_min) + 2;
   std::string out;

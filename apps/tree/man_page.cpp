@@ -10,9 +10,9 @@
 namespace muster::config {
 namespace {
 
-/// One line of input for roff. Its hyphens and quotes stay ASCII, so that a reader can paste them into a shell.
+/// Escapes one line for roff. Its hyphens and quotes stay ASCII, so that a reader can paste them into a shell.
 std::string roff_line(std::string_view text) {
-  // A dot at the start of a line would begin a request.
+  // Escape a dot at the start of the line, which roff would read as a command.
   std::string out = text.starts_with('.') ? "\\&" : "";
   bool is_code = false;
   for (const char c : text) {

@@ -1,4 +1,4 @@
-// Collects what a command has declared into its page.
+// Builds a command's help page from the options and verbs that it has declared.
 
 #include <algorithm>
 
@@ -10,7 +10,7 @@
 namespace muster::config {
 namespace {
 
-/// Such as "-r, --replica REPLICA" or "FILE...".
+/// Formats an option or argument as the help lists it, such as "-r, --replica REPLICA" or "FILE...".
 std::string term_of(const CLI::Option& option) {
   if (option.get_positional()) {
     if (!option.get_type_name().empty()) return option.get_type_name();
@@ -26,7 +26,7 @@ std::string term_of(const CLI::Option& option) {
 std::string operands_of(const verb_parser& verb) {
   std::string out;
   for (const auto* option : verb.get_options()) {
-    // A positional argument with a type name has spelled out its own brackets.
+    // Add no brackets to a positional argument with a type name, such as `[SERVER...] SIGNAL`, which has its own.
     if (option->get_required() || (option->get_positional() && !option->get_type_name().empty())) {
       out += ' ' + term_of(*option);
     } else if (option->get_positional()) {
@@ -54,7 +54,7 @@ void add_entry(std::vector<page_section>& sections, const std::string& title, pa
 }
 
 void add_verb_sections(const verb_parser& verb, std::vector<page_section>& sections) {
-  // The list of all commands is an overview, which their arguments would crowd.
+  // Omit the arguments in the top-level list of commands, to keep that overview short.
   const bool is_root = verb.full_name() == verb.get_name();
   for (const auto* lower : verb.verbs()) {
     const auto term = lower->get_name() + (is_root ? "" : operands_of(*lower));
@@ -67,7 +67,7 @@ void add_option_sections(const verb_parser& verb, std::vector<page_section>& sec
   std::erase(options, verb.get_help_ptr());
   std::stable_partition(options.begin(), options.end(), [](const auto* option) { return option->get_positional(); });
   for (const auto* option : options) {
-    // CLI11's default group is "Options", in capitals in its newer versions.
+    // Compare with CLI11's own default group, because its name is "Options" or "OPTIONS" depending on the version.
     const bool has_group = option->get_group() != CLI::OptionDefaults{}.get_group();
     const std::string title = option->get_positional() ? "Arguments" : has_group ? option->get_group() : "Options";
     add_entry(sections, title, {term_of(*option), option->get_description()});

@@ -52,7 +52,8 @@ std::string markdown_table(const std::vector<page_entry>& entries) {
   return out;
 }
 
-/// Formats a table of the entries that no earlier command has, and a sentence with links to the others and `links`.
+/// Formats a table of the entries that no earlier command has explained. An "Also:" sentence follows, with links to the
+/// earlier explanations and with `links`.
 std::string markdown_entries(const std::vector<page_entry>& entries, const std::string& command,
                              explanations& explained, const std::vector<std::string>& links = {}) {
   std::vector<page_entry> own;
@@ -97,10 +98,10 @@ std::string markdown_verbs(const std::vector<page_entry>& verbs) {
   return markdown_paragraph(fmt::format("Its verbs are {}.", fmt::join(links, ", ")));
 }
 
-/// A single line adds little to the synopsis above it.
+/// Whether the section is a one-line example. The reference omits those, because they add little to the synopsis.
 bool is_single_example(const page_section& section) { return section.title == "Example"; }
 
-/// Adds the page's common sections to `common`.
+/// Formats one command's page. Sections that many commands share are added to `common` instead.
 std::string markdown_page(const command_page& page, explanations& explained, std::vector<page_section>& common) {
   std::string out =
       fmt::format("\n## {}\n{}{}\n```text\n{}\n```\n{}", page.name, markdown_prose(page.summary),
@@ -111,7 +112,7 @@ std::string markdown_page(const command_page& page, explanations& explained, std
     } else if (section.title == "Verbs") {
       out += markdown_verbs(section.entries);
     } else if (!has_parameters(section) && !is_single_example(section)) {
-      // A heading would give the page hundreds of equal anchors.
+      // Use bold text instead of a heading, which would give the page hundreds of identical anchors.
       out += fmt::format("\n**{}**\n", section.title);
       out += markdown_body(section, markdown_entries(section.entries, page.name, explained));
     }

@@ -36,7 +36,8 @@ bool are_synonyms(std::string_view word, std::string_view name) {
 
 constexpr std::size_t unrelated = std::numeric_limits<std::size_t>::max();
 
-/// 0 for the name itself, 1 for a synonym, and more for each typo.
+/// Rates how far `word` is from `name`: 0 if they are equal, 1 for a synonym, 2 plus the number of typos, or
+/// `unrelated`.
 std::size_t remoteness(std::string_view word, std::string_view name) {
   if (word == name) return 0;
   if (are_synonyms(word, name)) return 1;

@@ -10,7 +10,7 @@ namespace muster::config {
 /// synonyms (`list` for `ls`), or else the nearest names by spelling. The result is empty if none is near.
 [[nodiscard]] std::vector<std::string> names_like(std::string_view word, const std::vector<std::string>& names);
 
-/// Such as "did you mean a, b or c?". `choices` is not empty.
+/// Formats a suggestion such as "did you mean a, b or c?". `choices` must not be empty.
 [[nodiscard]] std::string did_you_mean(std::vector<std::string> choices);
 
 }  // namespace muster::config

@@ -9,7 +9,7 @@
 namespace muster::config {
 namespace {
 
-/// Those of `verbs` whose name or alias is near `word`.
+/// Returns the full names, in backticks, of the verbs whose name or alias resembles `word`.
 std::vector<std::string> full_names_like(const std::string& word, const std::vector<verb_parser*>& verbs) {
   std::vector<std::string> names;
   for (const auto* verb : verbs) {
@@ -36,7 +36,8 @@ verb_parser::verb_parser(std::string full_name)
 verb_parser& verb_parser::add_verb(const std::string& name, std::string summary) {
   const auto verb = std::make_shared<verb_parser>(full_name_ + ' ' + name);
   verb->description(std::move(summary));
-  // `read` chooses the verb. CLI11 would take a verb's name for the verb wherever it stands, even as a token's name.
+  // Disable the subcommand in CLI11, because `read` selects the verb itself. CLI11 would match the verb's name at any
+  // position, even where it is an operand such as a token's name.
   verb->disabled();
   add_subcommand(verb);
   verbs_.push_back(verb.get());
@@ -58,7 +59,7 @@ const verb_parser& verb_parser::descend(std::span<const std::string>& words) con
 
 std::vector<std::string> verb_parser::verbs_like(const std::string& word) const {
   if (auto near = full_names_like(word, next_verbs()); !near.empty()) return near;
-  // The user may have left out a word, as in `muster drain`.
+  // Also search one level deeper, because the user may have left out a word: `muster drain` for `muster nodes drain`.
   std::vector<verb_parser*> lower;
   for (const auto* verb : verbs_) lower.insert(lower.end(), verb->verbs_.begin(), verb->verbs_.end());
   return full_names_like(word, lower);

@@ -19,10 +19,10 @@ namespace muster::config {
 /// What a command's page says beyond its verbs and options. `{program}` stands for the command's full name.
 struct verb_manual {
   std::string description{};
-  std::vector<std::string> usage{};  ///< the words after the name; if empty, they follow from the options
+  std::vector<std::string> usage{};  ///< usage lines without the command's name; generated if empty
   std::vector<page_section> sections{};
-  std::string examples{};     ///< lines for a shell
-  std::string exit_status{};  ///< if empty, the common one
+  std::string examples{};     ///< example shell commands
+  std::string exit_status{};  ///< if empty, the default text is used
 };
 
 /// One command in the tree of commands: a CLI11 parser with its verbs, and its page of the manual.
@@ -34,14 +34,14 @@ class verb_parser : public CLI::App {
  public:
   using property_list = std::vector<std::pair<std::string, std::string>>;
 
-  /// `full_name` is what the user types, such as "muster db" or "icegridnode". Its last word is CLI11's name.
+  /// `full_name` is what the user types, such as "muster db" or "icegridnode". CLI11 gets only its last word.
   explicit verb_parser(std::string full_name);
 
-  // Declaring.
+  // Functions that declare the command.
 
   /// Adds a command below this one. `summary` is one sentence.
   verb_parser& add_verb(const std::string& name, std::string summary = {});
-  /// Lets the verbs of `other` also follow this command.
+  /// Makes this command accept the verbs of `other`, as `muster node` accepts those of `muster nodes`.
   void share_verbs_of(verb_parser& other) { verb_owner_ = &other; }
   /// Adds an option that takes one value each time that it is given.
   CLI::Option* add_value(const std::string& names, const char* value_name, auto& target, const std::string& text) {
@@ -51,9 +51,10 @@ class verb_parser : public CLI::App {
   CLI::Option* add_operand(const std::string& name, auto& target, const std::string& text) {
     return add_option(name, target, text)->type_name("")->required();
   }
-  /// The arguments of the form `--Name=Value` go to `target`, before any option is read.
+  /// Makes the command accept arguments of the form `--Name=Value`. They are stored in `target` before any option is
+  /// parsed.
   void accept_properties(property_list& target) { properties_ = &target; }
-  /// `finish` is called when the options have their values. It checks them together, and hands them on.
+  /// Sets the function that runs after all options are parsed. It validates their combination, and stores the result.
   void on_parsed(std::function<result<void>()> finish) { finish_ = std::move(finish); }
   /// Makes an object that lives as long as this parser, for options to store their values in.
   template <typename Values>
@@ -75,33 +76,34 @@ class verb_parser : public CLI::App {
 
   verb_manual manual;
 
-  // Reading.
+  // Functions that inspect the command and parse its arguments.
 
   [[nodiscard]] const std::string& full_name() const noexcept { return full_name_; }
   /// The commands directly below this one.
   [[nodiscard]] const std::vector<verb_parser*>& verbs() const noexcept { return verbs_; }
   /// The verbs that may follow this command: its own, or those that it shares.
   [[nodiscard]] const std::vector<verb_parser*>& next_verbs() const noexcept { return verb_owner_->verbs_; }
-  /// Whether it does nothing without a verb.
+  /// Whether the command only groups verbs, and cannot run without one.
   [[nodiscard]] bool needs_verb() const noexcept { return !verbs_.empty() && !finish_; }
   /// Finds one of `next_verbs` by its name or an alias. Returns null if there is none.
   [[nodiscard]] verb_parser* find_verb(const std::string& word) const;
-  /// Follows the words as far as they are verbs, and removes those from `words`.
+  /// Returns the subcommand that the leading `words` name, and removes those words. Returns this command if there is
+  /// none.
   [[nodiscard]] const verb_parser& descend(std::span<const std::string>& words) const;
-  /// The full names of the commands that the user may have meant by a verb `word`, in backticks.
+  /// Returns suggestions for the unknown verb `word`: the full names of similar commands, in backticks.
   [[nodiscard]] std::vector<std::string> verbs_like(const std::string& word) const;
-  /// The error for a word that is no verb, with a suggestion.
+  /// Returns the error for an unknown verb, with a suggestion.
   [[nodiscard]] error no_such_verb(const std::string& word) const;
 
-  /// Stores the arguments in the options of this command, or of the verb that they begin with, and returns an empty
-  /// text. If they ask for help, it only returns that. Fails with `invalid_argument` and one sentence. Call it once.
+  /// Parses the arguments for this command, or for the verb that they begin with. Returns the help text if they ask for
+  /// help, and otherwise an empty string. Wrong usage fails with `invalid_argument`. Call it only once.
   [[nodiscard]] result<std::string> read(std::span<const std::string> arguments);
 
  private:
   std::string full_name_;
   std::vector<verb_parser*> verbs_;  ///< CLI11 owns them
   const verb_parser* verb_owner_{this};
-  property_list* properties_{};  ///< null if the command takes none
+  property_list* properties_{};  ///< null if the command takes no properties
   std::function<result<void>()> finish_;
   std::vector<std::shared_ptr<void>> kept_;
 };
@@ -114,7 +116,7 @@ class verb_parser : public CLI::App {
 [[nodiscard]] inline bool takes_value(const CLI::Option& option) { return option.get_items_expected_min() != 0; }
 
 [[nodiscard]] command_page page_of(const verb_parser& verb);
-/// The pages of a command and of all below it, each before those of its verbs.
+/// Returns the pages of a command and of all its subcommands, in pre-order.
 [[nodiscard]] std::vector<command_page> pages_of(const verb_parser& verb);
 
 /// Declares one command of the tree under the name `program`, and returns its help.
@@ -125,7 +127,8 @@ template <typename Parsed>
   return help_text(page_of(verb));
 }
 
-/// Declares one command of the tree and reads its arguments. `Parsed` has a member `help`, or holds a `show_text`.
+/// Declares one command of the tree and parses its arguments. To carry a help text, `Parsed` must have a member `help`,
+/// or be constructible from `show_text`.
 template <typename Parsed>
 [[nodiscard]] result<Parsed> parse_verb(std::string full_name, void (*declare)(verb_parser&, Parsed&),
                                         std::span<const std::string> arguments) {

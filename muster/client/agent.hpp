@@ -62,7 +62,7 @@ class [[nodiscard]] service_watch {
  public:
   service_watch() = default;
 
-  /// Reads from memory, and never blocks. The result is not null, and does not change.
+  /// Returns the latest snapshot from memory, and never blocks. The snapshot is immutable, and never null.
   [[nodiscard]] std::shared_ptr<const service_view> lookup() const;
   /// Like `lookup`, but first waits up to `patience` for the agent's first answer.
   [[nodiscard]] std::shared_ptr<const service_view> await_answer(any_duration patience) const;
@@ -73,7 +73,7 @@ class [[nodiscard]] service_watch {
 };
 
 struct follow_options {
-  bool wakes{false};             ///< starts a sleeping service, and retries until it has an instance
+  bool wakes{false};             ///< starts an idle on-demand service, and retries until it has an instance
   bool includes_failing{false};  ///< lists all instances, whatever their checks say
   bool nearest_first{false};     ///< sorts by the distance from the agent, and not by id
 };

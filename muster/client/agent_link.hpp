@@ -24,7 +24,7 @@ struct agent_access {
 /// Sends HTTP requests to the agent, and writes to the log. All registrations and watches of one `agent` share it.
 class agent_link {
  public:
-  /// Fails with `invalid_argument`.
+  /// Creates a link without connecting. Fails with `invalid_argument` for a bad option or environment variable.
   [[nodiscard]] static result<agent_link> make(const agent_options& options);
 
   /// Makes an HTTP client, which connects at its first request. Throws `refused` if the CA file has become unusable.

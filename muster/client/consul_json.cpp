@@ -35,7 +35,7 @@ class bounded_memory final : public json::memory_resource {
   std::size_t bytes_left_{std::size_t{256} << 20U};
 };
 
-/// Returns null unless the text is JSON.
+/// Parses JSON within the memory limit. Returns JSON null if the text is invalid.
 json::value parse_in(bounded_memory& memory, std::string_view text) {
   json::parser parser{&memory};
   parser.reset(&memory);
@@ -45,7 +45,7 @@ json::value parse_in(bounded_memory& memory, std::string_view text) {
   return parser.release();
 }
 
-/// Returns null for a missing member.
+/// Returns the value at a JSON pointer, or JSON null if it is missing.
 const json::value& member_at(const json::value& root, std::string_view pointer) {
   // Never destroyed, because a thread may still read it while the process exits.
   static const json::value* const null = new json::value;
@@ -60,7 +60,7 @@ std::uint16_t port_of(const json::value& value) {
   return value.is_int64() && std::in_range<std::uint16_t>(value.get_int64()) ? value.to_number<std::uint16_t>() : 0;
 }
 
-/// Consul omits fields that are zero, and writes null for an empty list.
+/// Reads one instance. Any field may be missing, because Consul omits zero values and writes null for an empty list.
 service_instance instance_of(const json::value& entry) {
   service_instance out{.name = text_of(member_at(entry, "/Service/Service")),
                        .port = port_of(member_at(entry, "/Service/Port")),

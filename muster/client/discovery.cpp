@@ -107,14 +107,14 @@ class client_bridge final : public actor_of<agent_call, found_instances> {
     return agent_.follow(key, pass_on, options);
   }
 
-  /// An empty key matches all services.
+  /// Withdraws the owner's offers of the service `key`, or of all services if `key` is empty.
   void drop_offers(const any_ref& owner, std::string_view key) {
     std::erase_if(offers_, [&](const owned_offer& known) {
       return known.owner == owner && (key.empty() || in_lower_case(known.instance.name) == key);
     });
   }
 
-  /// An empty key matches all services.
+  /// Ends the subscriber's subscriptions to the service `key`, or to all services if `key` is empty.
   void drop_subscriptions(const any_ref& subscriber, std::string_view key) {
     for (auto& [known_key, service] : followed_) {
       if (!key.empty() && known_key != key) continue;

@@ -68,7 +68,7 @@ class follower::query_loop {
     if (!instances) return fail(std::move(instances).error());
     warn_if_filtered(*answer, instances->empty());
     if (!options_.nearest_first) {
-      // Ids are unique only within one agent.
+      // Sort by address and port too, because ids are unique only within one agent.
       std::ranges::sort(*instances, {}, [](const auto& one) { return std::tie(one.id, one.address, one.port); });
     } else if (!index_.empty() && index_ == answer->headers["x-consul-index"]) {
       *instances = view_->instances;  // keep the order: the agent has only rotated equally near instances
@@ -77,7 +77,7 @@ class follower::query_loop {
     return service_view{*std::move(instances), answer->headers["x-muster-stale"] == "true"};
   }
 
-  /// Returns the pause before the next query.
+  /// Publishes a successful answer, and returns the pause before the next query.
   duration handle_answer(service_view next, duration took) {
     backoff_.count_success();
     logged_failure_.clear();
@@ -86,14 +86,15 @@ class follower::query_loop {
     if (next.is_stale && next.instances.empty()) next.instances = view_->instances;
     if (!next.instances.empty()) options_.wakes = false;
     const bool is_news = publish(std::move(next), /*is_answer=*/true);
-    // A server that ignores the index must not keep this thread busy.
+    // Slow down after several quick answers without a change. A server that ignores the index would otherwise cause a
+    // busy loop.
     constexpr int quick_answers_max = 8;
     constexpr std::chrono::milliseconds slow_pace{100};
     quick_answers_ = is_news || took > 5 * slow_pace ? 0 : std::min(quick_answers_ + 1, quick_answers_max);
     return quick_answers_ == quick_answers_max ? slow_pace : duration{0};
   }
 
-  /// Returns the pause before the next query.
+  /// Handles a failed query, and returns the pause before the next one.
   duration handle_failure(const error& cause) {
     if (is_waking_) {
       write_once(event{severity::warning, "service_not_woken"}, cause, logged_wake_failure_,
@@ -134,7 +135,7 @@ class follower::query_loop {
     link_->write(entry.with("service", name_).with("why", cause.message).with("message", message));
   }
 
-  /// Returns whether the view has changed.
+  /// Stores the new view, and runs the callback if it has changed. Returns whether it has changed.
   bool publish(service_view next, bool is_answer) {
     const bool is_news = next != *view_;
     auto shown = is_news ? std::make_shared<const service_view>(std::move(next)) : view_;

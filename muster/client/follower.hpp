@@ -17,9 +17,9 @@ class follower {
   follower& operator=(const follower&) = delete;
   ~follower();
 
-  /// Waits up to `patience` for the first answer.
+  /// Returns the latest snapshot, after waiting up to `patience` for the agent's first answer.
   [[nodiscard]] std::shared_ptr<const service_view> view(duration patience) const;
-  /// Fails if the agent has refused the token, and has never answered.
+  /// Fails if the agent has rejected the token and no query has succeeded yet.
   [[nodiscard]] result<void> check_rights() const;
 
  private:

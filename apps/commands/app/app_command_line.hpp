@@ -47,10 +47,10 @@ struct app_command_line {
   bool waits{};             ///< --wait
   bool rolls{};             ///< --rolling
   bool is_forced{};         ///< --force
-  std::string delay{};      ///< of a rollout; empty for the default
+  std::string delay{};      ///< --delay; empty for the default
   std::string stable_time{};
   bool allows_down_nodes{};
-  std::string version{};  ///< of a rollback; empty for the previous one
+  std::string version{};  ///< the version to roll back to; empty for the previous version
   bool starts_first{};
   bool stops_first{};
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
@@ -61,7 +61,7 @@ struct app_command_line {
 /// invalid argument.
 [[nodiscard]] result<app_command_line> parse_app_command_line(std::span<const std::string> arguments);
 
-/// Declares `muster app` and its verbs. Reading one of them fills `line`.
+/// Declares `muster app` and its verbs. Parsing a verb fills `line`.
 void declare_app(verb_parser& app, app_command_line& line);
 /// Declares `muster remove`, which is short for `muster app remove`.
 void declare_remove(verb_parser& verb, app_command_line& line);

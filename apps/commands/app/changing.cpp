@@ -56,7 +56,7 @@ result<std::vector<planned_change>> plan_changes(const config::app_command_line&
   return changes;
 }
 
-/// Whether a node keeps servers of this application, although the registry lacks them.
+/// Whether any node still has servers of this application that the registry does not know.
 bool has_kept_servers(const std::string& application, const grid_connection& grid) {
   const auto is_its_own = [&](const json::value& kept) { return operate::field(kept, "application") == application; };
   const auto nodes = grid.call_route("GET", {"nodes"});
@@ -123,7 +123,8 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
   }
 }
 
-/// The targets apply to all files, so one is unknown only if no file has it.
+/// Checks the `<target>` names on the command line. They apply to all files, so a name is unknown only if no file
+/// defines it.
 void check_targets(const config::app_command_line& line, const std::vector<planned_change>& changes, report& out) {
   for (const planned_change& change : changes) {
     if (!change.after) continue;
@@ -143,7 +144,7 @@ void check_targets(const config::app_command_line& line, const std::vector<plann
 /// such as an earlier attempt at the same command.
 void report_if_unconfirmed(const grid_connection& grid, report& out) {
   const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
-  if (!answer || answer->status < 500) return;  // IceGrid and older releases cannot tell
+  if (!answer || answer->status < 500) return;  // IceGrid and older releases do not support this check
   json::error_code damage;
   out.add_error({errc::unavailable, "the errors above may be based on unconfirmed data, so try again: " +
                                         operate::field(json::parse(answer->body, damage), "error")});
@@ -174,7 +175,8 @@ result<void> send_rolling_change(const config::app_command_line& line, const pla
   return access.connect().map([](const auto*) {});
 }
 
-/// `access` must be connected. After a success it is still connected, perhaps to a new master.
+/// Sends the change to the registry. `access` must be connected. After a success it is still connected, perhaps to a
+/// new master.
 result<void> send_change(const config::app_command_line& line, const planned_change& change, registry_access& access) {
   if (line.rolls && change.before != nullptr) return send_rolling_change(line, change, access);
   const auto& grid = **access.connect();
@@ -197,7 +199,8 @@ std::map<std::string, int> remaining_pids(const descriptor::difference& servers,
   return pids;
 }
 
-/// With `--restart`, only the nodes know which servers run with older properties. A new process id shows a restart.
+/// Sends the change, unless this is a dry run, and updates its list of restarted servers. With `--restart` or
+/// `--rolling`, the nodes may restart more servers than the descriptors imply, so the process ids are compared.
 result<void> carry_out(const config::app_command_line& line, planned_change& change, registry_access& access) {
   auto& servers = change.servers;
   const auto pids =
@@ -240,7 +243,7 @@ void warn_of_down_nodes(const planned_change& change, const grid_connection& gri
   if (affected.empty()) return;
   const auto seen = grid.seen_nodes();
   const auto nodes = grid.call_route("GET", {"nodes"});
-  if (!seen || !nodes) return;  // IceGrid has no routes
+  if (!seen || !nodes) return;  // IceGrid does not have this API
   for (const auto& node : nodes->as_array()) {
     const auto name = operate::field(node, "name");
     if (operate::field(node, "state") == "down" && affected.contains(name) && std::ranges::count(*seen, name) != 0) {
@@ -262,7 +265,8 @@ void check_rollouts(const config::app_command_line& line, const std::vector<plan
     const bool needs_force =
         change.after != nullptr && !line.is_forced && operate::field(*rollout, "running") == "true";
     if (!needs_force) {
-      // The differences are those to the stored descriptor, which some servers do not run during a rollout.
+      // The listed differences are relative to the stored descriptor, but during a rollout some servers run another
+      // version.
       out.warn(found + "; this change cancels the rollout, and may restart more servers than it lists");
     } else if (line.is_dry_run) {
       out.warn(found + "; until it ends, this change needs --force");

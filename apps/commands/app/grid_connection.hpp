@@ -16,17 +16,17 @@ class grid_connection {
 
   /// Returns all applications, the oldest first.
   [[nodiscard]] virtual result<std::vector<IceGrid::ApplicationInfo>> applications() = 0;
-  /// Call it after `applications`.
+  /// Returns the names of the nodes that the registry has seen. Call `applications` first.
   [[nodiscard]] virtual result<std::vector<std::string>> seen_nodes() const = 0;
   [[nodiscard]] virtual result<IceGrid::ApplicationDescriptor> default_templates() const = 0;
   /// Returns false if the server's state is unknown.
   [[nodiscard]] virtual bool is_inactive(const std::string& server) const = 0;
-  /// 0 if the server has no process, or if that is unknown.
+  /// Returns the server's process id, or 0 if it has no process or the id is unknown.
   [[nodiscard]] virtual int pid_of(const std::string& server) const = 0;
   /// Adds, replaces or removes an application, with the options of `line`. `rollout_id` may be empty.
   [[nodiscard]] virtual result<void> send(const catalog::change& change, const config::app_command_line& line,
                                           const std::string& rollout_id) const = 0;
-  /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
+  /// Sends a request to `/api/v1/`. Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
   [[nodiscard]] virtual result<api::response> call(const api::request& asked) const = 0;
 
   [[nodiscard]] result<boost::json::value> call_route(const std::string& method,
@@ -36,7 +36,7 @@ class grid_connection {
   }
 
  protected:
-  /// Like `send`, through the route `/api/v1/changes`.
+  /// Implements `send` by posting the change to `/api/v1/changes`.
   [[nodiscard]] result<void> send_by_route(const catalog::change& change, const config::app_command_line& line,
                                            const std::string& rollout_id) const;
 };
@@ -44,11 +44,12 @@ class grid_connection {
 /// The parameters for the options --delay, --stable, --allow-down and --force.
 [[nodiscard]] operate::pairs rollout_parameters(const config::app_command_line& line);
 
-/// Uses the HTTP routes. A connection for writing sends the reads on which a change depends to the master. The agent
-/// must outlive the connection.
+/// Returns a connection that uses the HTTP API. If it is for writing, the reads on which a change depends go to the
+/// master. The agent must outlive the connection.
 [[nodiscard]] std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent,
                                                                ice::admin_client::purpose purpose);
-/// Uses `IceGrid::Admin`, so it works with IceGrid too. The session must outlive the connection.
+/// Returns a connection that uses `IceGrid::Admin`, so it works with IceGrid too. The session must outlive the
+/// connection.
 [[nodiscard]] std::unique_ptr<grid_connection> connect_by_ice(const ice::admin_client& session);
 
 }  // namespace muster::apps::app

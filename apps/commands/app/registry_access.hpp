@@ -18,10 +18,10 @@ class registry_access {
   registry_access(const config::app_command_line& line, ice::admin_client::purpose session_purpose)
       : line_{line}, purpose_{session_purpose}, login_{std::in_place, line.properties, session_purpose} {}
 
-  /// The pointer is never null, and lives until `disconnect`.
+  /// Returns the connection, and opens it if necessary. The pointer is never null, and is valid until `disconnect`.
   [[nodiscard]] result<grid_connection*> connect();
 
-  /// The next `connect` looks for the master again.
+  /// Closes the connection, so that the next `connect` looks for the master again.
   void disconnect();
   /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
   /// registered objects and adapters.
@@ -31,7 +31,8 @@ class registry_access {
   /// the default templates, the reader gets them from the file given with `--default-templates`, or else from the
   /// registry.
   [[nodiscard]] descriptor::xml::options reader_options();
-  /// Call it after all files are read. With `needs_no_registry`, the command would connect only for the templates.
+  /// Warns of options that had no effect because no file needed them for the default templates. Call it after all files
+  /// are read. Set `needs_no_registry` if the command uses the registry only to fetch those templates.
   void warn_of_unused_template_options(bool needs_no_registry) const;
 
  private:

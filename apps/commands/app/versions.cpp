@@ -49,7 +49,7 @@ std::string rollouts_text(const json::array& rollouts) {
   return out.empty() ? "No rollouts.\n" : out;
 }
 
-/// Returns what the rollback changes.
+/// Requests the rollback and waits for it, unless this is a dry run. Returns a summary of what it changes.
 result<json::value> request_rollback(const config::app_command_line& line, const grid_connection& grid) {
   operate::pairs parameters;
   if (!line.version.empty()) parameters.emplace_back("version", line.version);

@@ -29,7 +29,8 @@ std::string progress_of(const boost::json::value& rollout) {
                      field(rollout, "total"));
 }
 
-/// The application's update, or else a restart of its servers. Null if the master has no record of either.
+/// Returns the application's unfinished update, or else its unfinished rolling restart. Returns null if the master has
+/// neither.
 boost::json::value unfinished_rollout(const grid_connection& grid, const std::string& name) {
   using operate::field;
   boost::json::value found;
@@ -51,7 +52,7 @@ result<void> with_progress(const grid_connection& grid, const std::string& name,
 result<void> with_progress(const std::function<result<boost::json::value>()>& list, const std::string& name,
                            const std::function<result<void>()>& change) {
   auto listed = list();
-  if (!listed) return fail(listed.error());  // an older registry would make the change, and not wait
+  if (!listed) return fail(listed.error());  // a registry too old for this route would make the change without waiting
   auto pending = std::async(std::launch::async, change);
   std::string last_reason;
   while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) {
@@ -73,8 +74,8 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
                 "the master does not answer any more, so the outcome of the change is unknown; see `muster status`");
   }
   auto message = outcome.error().message;
-  std::ranges::replace(message, '\n', ' ');                     // the master gives each server that has failed a line
-  return fail(outcome.error().code, "{}", printable(message));  // it may quote a server
+  std::ranges::replace(message, '\n', ' ');                     // the master reports each failed server on its own line
+  return fail(outcome.error().code, "{}", printable(message));  // the message may quote a server's output
 }
 
 boost::json::object member_of_applications(const grid_connection& grid, std::string_view member) {

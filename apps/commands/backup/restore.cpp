@@ -48,7 +48,7 @@ result<catalog::state> read_current_state(const operate::api_client& master) {
   return read.and_then([&] { return rows.finish(); });
 }
 
-/// The servers that a step adds, or gives another descriptor.
+/// Returns the servers that a step adds, or whose descriptor it changes.
 std::vector<descriptor::server_entry> servers_deployed_by(const restore_step& step, const catalog::state& current) {
   const auto* first = step.changes.empty() ? nullptr : &step.changes.front();
   const auto* added = std::get_if<catalog::add_application>(first);
@@ -68,8 +68,8 @@ std::vector<std::string> deployments_of(const restore_step& step, const catalog:
   return out;
 }
 
-/// Fails if the step restarts running servers all at once, because no rolling update is possible. The master protects
-/// the last instance of a service only in a rollout.
+/// Fails if the step cannot be a rolling update, and would therefore stop running servers all at once. Only a rolling
+/// update protects the last instance of a service.
 result<void> check_rolls_running_servers(const restore_step& step, const catalog::state& current,
                                          const operate::api_client& master) {
   const auto* sync = step.changes.empty() ? nullptr : std::get_if<catalog::sync_application>(&step.changes.front());
@@ -118,7 +118,7 @@ result<void> check_consent(std::span<const restore_step> steps, const catalog::s
 }
 
 void print_steps(std::span<const restore_step> steps, const catalog::state& current) {
-  constexpr std::size_t lines_max = 20;  // of one verb and kind, except for applications
+  constexpr std::size_t lines_max = 20;  // per combination of verb and kind; applications are always listed
   std::map<std::pair<std::string_view, std::string_view>, std::size_t> counts;
   for (const auto& step : steps) {
     const char* verb = step_verbs.at(static_cast<std::size_t>(step.verb));
@@ -148,8 +148,9 @@ boost::json::object steps_json(std::span<const restore_step> steps, const catalo
   return {{"differences", std::move(out)}};
 }
 
-/// The problems of the backup's servers that cannot run now. A descriptor stays stored if its program fails, so a
-/// repeated restore finds no difference, and waits for none of these servers.
+/// Returns the problems of the backup's servers that cannot run now. Without this check, a repeated restore would
+/// report success: the descriptor of a failed server is already stored, so the restore finds nothing to change or wait
+/// for.
 result<std::vector<std::string>> failures_of_servers(const catalog::state& saved, const operate::command_line& line,
                                                      const operate::api_client& master) {
   using operate::field;
@@ -163,7 +164,8 @@ result<std::vector<std::string>> failures_of_servers(const catalog::state& saved
     if (!server) continue;  // the subject is a node, or has just been removed
     const auto name = field(*server, "application");
     if (saved.find_application(name) == nullptr || option_of(line, "app").value_or(name) != name) continue;
-    // A problem outlasts the recovery by some seconds. As in a rollout, a server passes after its first second.
+    // A problem stays listed for a few seconds after the server recovers, so check the server itself. As in a rollout,
+    // it counts as healthy once it has run for a second.
     const bool passes = field(*server, "state") == "active" && field(*server, "uptime_s") != "0" &&
                         field(*server, "check_failure").empty();
     if (!passes) out.push_back(field(problem, "message"));

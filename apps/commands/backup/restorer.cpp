@@ -56,13 +56,14 @@ bool rolls_servers(const restore_step& step, const catalog::application* before)
   return changes_servers && catalog::check_can_roll(*before->owned, after);
 }
 
-/// `before` is null for an application that is added.
+/// Adds or updates one application at the master, and waits for its servers. `before` is null for a new application.
 result<boost::json::value> send_application(const restore_step& step, const catalog::application* before,
                                             const operate::api_client& master, bool allows_down) {
   operate::pairs parameters;
   // An update that restarts no server has no instance to protect, so it must not wait for nodes that are down.
   if (allows_down || (before != nullptr && !rolls_servers(step, before))) parameters.emplace_back("allow-down", "true");
-  // A new application has no rollout, but `rolling` makes the master protect the servers that nodes have kept.
+  // A new application has no rollout, but nodes may still run its servers from before the registry lost it. `rolling`
+  // makes the master protect those servers.
   if (before == nullptr) parameters.emplace_back("rolling", "true");
   auto change = step.changes.front();
   if (!operate::all_run(master.call("GET", {"replicas"}, {{"at", "master"}}), catalog::release_with::strategies)) {

@@ -56,7 +56,7 @@ void offer_values(const CLI::Option& option, complete_word& plan) {
 struct typed_arguments {
   std::size_t operand_count{0};
   const CLI::Option* open_option{};  ///< the last argument is this option, so its value comes next
-  bool has_separator{false};         ///< `--`
+  bool has_separator{false};         ///< whether `--` has been typed
   verb_parser::property_list properties{};
 };
 
@@ -84,7 +84,7 @@ typed_arguments read_typed_arguments(const verb_parser& verb, std::span<const st
       if (const auto equals = word.find('='); equals != word.npos) take_value(word.substr(equals + 1));
     }
   }
-  // A mistake in these options shows when the command runs.
+  // Ignore errors in these options. They are reported when the command runs.
   (void)parse_options(login, verb.full_name(), std::move(login_words), /*stray_message=*/"");
   return out;
 }
@@ -125,7 +125,7 @@ std::vector<std::string> shell_words(std::string_view line) {
     const char c = line[i];
     const bool is_blank = quote == 0 && (c == ' ' || c == '\t' || c == '\n');
     if (line.substr(i, 2) == "\\\n" && quote != '\'') {
-      ++i;  // the line goes on
+      ++i;  // skip a line continuation
       continue;
     }
     if (is_blank) {

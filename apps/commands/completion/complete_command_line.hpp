@@ -9,7 +9,7 @@ namespace muster::config {
 
 class verb_parser;
 
-/// The kinds of candidates that are not in the tree of commands: paths, and the names in a grid.
+/// The kinds of completion candidates that must be looked up at run time: paths, and the names in a grid.
 enum class completion_kind { file, folder, application, group, instance, node, replica, server, service, tag, token };
 
 /// `muster __complete HEAD WORD`, which the scripts of `muster completion` call. Together the two arguments are the
@@ -17,8 +17,8 @@ enum class completion_kind { file, folder, application, group, instance, node, r
 ///
 /// The first line of the output is `files`, `folders` or `words`. Each further line is a replacement for WORD.
 struct complete_word {
-  std::vector<std::string> words{};      ///< the candidates that the tree knows
-  std::vector<completion_kind> kinds{};  ///< the kinds of further candidates
+  std::vector<std::string> words{};      ///< the fixed candidates, such as verbs and options
+  std::vector<completion_kind> kinds{};  ///< the kinds of candidates to look up at run time
   std::string typed{};                   ///< the unfinished argument, without quotes
   std::string lead{};                    ///< the part of `typed` before the candidate, such as "--on=a,"
   std::size_t kept_bytes{};              ///< how much of `typed` is in HEAD; bash begins a new WORD after `=` and `:`
@@ -28,11 +28,11 @@ struct complete_word {
 /// Splits a line as a shell does, but expands nothing. The last word is the unfinished one, and may be empty.
 [[nodiscard]] std::vector<std::string> shell_words(std::string_view line);
 
-/// Finds out what may stand at the cursor. `muster` is the tree of commands.
+/// Determines what can be completed at the cursor. `muster` is the root of the command tree.
 [[nodiscard]] complete_word plan_completion(const verb_parser& muster, const std::string& head,
                                             const std::string& word);
 
-/// The replacements for WORD, sorted: those of `plan.words` and of `names` that begin with what was typed.
+/// Returns the sorted completions for WORD: the entries of `plan.words` and `names` that begin with what was typed.
 [[nodiscard]] std::vector<std::string> replacements(const complete_word& plan, std::vector<std::string> names);
 
 }  // namespace muster::config

@@ -5,7 +5,8 @@
 namespace muster::config {
 namespace {
 
-// The scripts know no command. They ask `muster __complete`, which may ask the grid and so gets a time limit.
+// The completion scripts contain no list of commands. They run `muster __complete`, with a timeout because it may query
+// the grid.
 constexpr const char* bash_completion = R"sh(_muster() {
   local line=${COMP_LINE:0:COMP_POINT} kind word
   local head=${line%"$2"}

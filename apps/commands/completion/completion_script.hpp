@@ -13,7 +13,7 @@ class verb_parser;
 /// The output of `muster completion ARGUMENTS`.
 [[nodiscard]] result<std::string> completion_script(std::span<const std::string> arguments);
 
-/// Declares `muster completion` and its verbs. Reading one of them puts its script into `script`.
+/// Declares `muster completion` and its verbs. Parsing a verb puts its script into `script`.
 void declare_completion(verb_parser& completion, show_text& script);
 
 }  // namespace muster::config

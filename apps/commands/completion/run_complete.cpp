@@ -1,4 +1,4 @@
-// `muster __complete`: adds the names in the grid to what the tree of commands offers.
+// `muster __complete`: prints the candidates for shell completion, including names that it fetches from the grid.
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@ namespace {
 
 using config::completion_kind;
 
-/// Collects names from the routes. A call that fails adds none, because completion has no place for an error.
+/// Fetches names from the grid for shell completion. A failed call is ignored, because completion cannot show an error.
 class live_names {
  public:
   explicit live_names(const operate::pairs& properties) : grid_{properties} {}

@@ -28,7 +28,7 @@ struct export_database {
   std::string database;
   std::string file;         ///< "-" is standard output
   bool is_for_icegriddb{};  ///< write the format of IceGrid's tool icegriddb instead of JSON
-  bool writes_json{};       ///< for the report, not for the file
+  bool writes_json{};       ///< --json: affects the printed report, not the exported file
 };
 struct import_database {
   std::string source;  ///< a file, "-" for standard input, or the locator of a registry
@@ -65,7 +65,7 @@ using db_command = std::variant<show_text, backup_database, restore_database, ex
 /// Parses the arguments after `db`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<db_command> parse_db(std::span<const std::string> arguments);
 
-/// Declares `muster db` and its verbs. Reading one of them sets `parsed`.
+/// Declares `muster db` and its verbs. Parsing a verb sets `parsed`.
 void declare_db(verb_parser& db, db_command& parsed);
 
 }  // namespace muster::config

@@ -47,7 +47,7 @@ std::string only_port_of(const Ice::ObjectPrx& proxy) {
   return ports.size() == 1 ? std::to_string(*ports.begin()) : "";
 }
 
-/// See `ice::find_obstacles`.
+/// Returns the ports on which IceGrid's server and session manager adapters listen, for `ice::find_obstacles`.
 config::property_map stock_ports_of(const ice::admin_client& client) {
   constexpr std::chrono::seconds timeout{10};
   const auto locator = Ice::uncheckedCast<Ice::LocatorPrx>(
@@ -144,7 +144,7 @@ result<void> move_survey::save(const std::filesystem::path& database) const {
 
 void move_survey::remove(const std::filesystem::path& database) {
   ice::import_notes::remove(database);
-  (void)ice::server_repairs{}.save(database);  // this only removes the file
+  (void)ice::server_repairs{}.save(database);  // saving an empty list removes the file
 }
 
 }  // namespace muster::apps

@@ -16,7 +16,8 @@ struct move_survey {
   ice::server_repairs repairs;
   std::vector<std::string> warnings;
 
-  /// Each of `configuration_files` belongs to an IceGrid registry, and is used instead of fetching its properties.
+  /// Inspects the running registry. Each of `configuration_files` is the configuration of one IceGrid replica, and is
+  /// used instead of fetching that replica's properties.
   [[nodiscard]] static result<move_survey> take(const ice::admin_client& client, const transfer::registry_data& data,
                                                 const transfer::proxy_text_codec& proxies,
                                                 const std::vector<std::string>& configuration_files);

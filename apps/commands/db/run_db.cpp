@@ -33,7 +33,7 @@ os::damage_report warn_of_damage(std::string_view verb) {
   };
 }
 
-/// The names of the tokens in a database that no replica uses.
+/// Returns the names of the tokens in a database. No replica may be using the database.
 std::vector<std::string> token_names_in(const std::string& database) {
   std::vector<std::string> names;
   auto reader = os::database_reader::open(database);

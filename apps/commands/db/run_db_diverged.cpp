@@ -31,7 +31,7 @@ int fail_diverged(const error& cause) {
   return 1;
 }
 
-/// See `ice::reapply`.
+/// Reapplies the changes, through the agent if possible and otherwise with `ice::reapply`. Returns how many succeeded.
 result<std::size_t> apply_again(const grid_address& grid, std::span<const catalog::change> changes,
                                 const std::function<void(std::size_t, const result<std::string>&)>& report) {
   const auto* agent = grid.agent_for_changes();
@@ -141,7 +141,7 @@ class erasure_check {
   std::uint64_t last_serial_{deployed_.applications().size()};
 };
 
-/// The applications whose servers must keep their data.
+/// Fetches the master's applications for `erasure_check`. Returns an empty catalog if that check is not needed.
 result<catalog::state> applications_to_protect(const config::show_diverged_tail& command,
                                                std::span<const catalog::change> changes) {
   if (command.is_forced || std::ranges::none_of(changes, replaces_descriptor)) return catalog::state{};
@@ -150,7 +150,7 @@ result<catalog::state> applications_to_protect(const config::show_diverged_tail&
   return app::registry_access{line, ice::admin_client::purpose::for_writing}.copy_applications();
 }
 
-/// `total` counts all changes of the file. Returns the exit status.
+/// Runs `muster db diverged --apply`, and returns the exit status. `total` is the number of changes in the whole file.
 int apply_diverged(const config::show_diverged_tail& command, std::span<const catalog::change> changes,
                    std::size_t total, diverged_report& report) {
   const auto grid = find_grid(diverged_program, command.properties);
@@ -162,7 +162,7 @@ int apply_diverged(const config::show_diverged_tail& command, std::span<const ca
 
   erasure_check erasures{*deployed};
   std::vector<catalog::change> to_send;
-  std::vector<std::size_t> indexes;  // of `to_send` in `changes`
+  std::vector<std::size_t> indexes;  // for each entry of `to_send`, its index in `changes`
   std::size_t skipped = 0;
   for (std::size_t index = 0; index < changes.size(); ++index) {
     if (command.only.empty() && applied->contains(report.number_of(index))) {
@@ -206,7 +206,7 @@ int discard_diverged(const config::show_diverged_tail& command) {
 
 int run(const config::show_diverged_tail& command) {
   if (!command.should_apply) warn_of_unused_except(command.properties, {}, "without --apply");
-  if (command.should_discard) return discard_diverged(command);  // also if the file is damaged
+  if (command.should_discard) return discard_diverged(command);  // works even if the file is corrupt
   const auto content = os::read_file(command.file, tail_bytes_max);
   if (!content) return fail_diverged(content.error());
   const auto tail = replication::decode_tail(*content);

@@ -106,7 +106,7 @@ result<void> export_data(const config::export_database& command) {
   return {};
 }
 
-/// Sets `survey` if the source is a running registry.
+/// Reads the data to import from a file or a running registry. For a running registry, it also fills `survey`.
 result<transfer::registry_data> read_source(const config::import_database& command,
                                             const Ice::CommunicatorPtr& communicator,
                                             std::optional<move_survey>& survey) {

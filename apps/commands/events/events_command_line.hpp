@@ -19,7 +19,7 @@ struct events_command_line {
   std::string database{};  ///< a directory; if empty, IceGrid.Registry.LMDB.Path is used
   bool follows{};          ///< --follow: keep running, and show new events
   bool writes_json{};
-  bool is_remote{};  ///< an option for logging in is given
+  bool is_remote{};  ///< a connection option, such as --agent or --locator, was given
   /// `--since` as a time, in the form `2026-01-31T14:30:00.000` or a prefix of it. The event log writes times in the
   /// same form, so a string comparison tells which time is earlier.
   std::string since_time{};

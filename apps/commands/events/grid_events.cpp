@@ -82,7 +82,8 @@ result<grid_events::replica_log*> grid_events::find_earliest() {
   for (auto& log : logs_) {
     if (const auto fetched = fetch(log); !fetched) {
       const bool had_failed = std::exchange(log.retry_at, os::now() + unread_log_retry_delay).has_value();
-      // This cheap request tells whether the grid still answers, so that only this log is unreachable.
+      // Send a cheap request to check whether the grid still answers. If it does, only this log is unreachable, so
+      // continue with the others.
       if (logs_.size() == 1 || !registry_.call("GET", {"counters"})) return fail(fetched.error());
       if (!had_failed) warn_of_unread(log.replica, fetched.error().message);
       log.is_at_end = true;
@@ -101,7 +102,8 @@ result<void> grid_events::fetch(replica_log& log) {
     if (!page) return fail(page.error());
     log.retry_at.reset();
     const auto previous_cursor = std::exchange(log.cursor, operate::field(*page, "cursor"));
-    // While the cursor's file is gone and no newer one exists, each answer reports the same gap.
+    // Warn of a gap only when the cursor moves. While the cursor's file is deleted and no newer file exists, every
+    // answer reports the same gap.
     if (page->at("gap").as_bool() && log.cursor != previous_cursor) warn_(event_gap_warning);
     if (const auto count = operate::field(*page, "damaged"); !count.empty() && count != "0") {
       warn_(damaged_event_warning);

@@ -28,10 +28,10 @@ class grid_events {
   /// By default, reads only the log of the replica that `registry` is connected to.
   grid_events(const operate::api_client& registry, std::string since, warning_sink warn);
 
-  /// Reads the logs of all replicas instead. Call it before `next`.
+  /// Makes `next` read the logs of all replicas, not only the connected one. Call it before `next`.
   [[nodiscard]] result<void> include_all_replicas();
-  /// Returns nothing at the end of all logs; the call after that looks for new events. Warns of each log that it cannot
-  /// read, and fails if no replica answers.
+  /// Returns the next event, or nullopt at the end of all logs; a later call then looks for new events. Warns of each
+  /// log that it cannot read, and fails if no replica answers.
   [[nodiscard]] result<std::optional<boost::json::value>> next();
 
  private:
@@ -60,7 +60,8 @@ class grid_events {
   const std::string since_;
   const warning_sink warn_;
   std::vector<replica_log> logs_;
-  std::map<std::string, sighting> last_shown_;  ///< for `is_duplicate`, by the content of the event
+  /// When and from which log each event was last shown, keyed by its content.
+  std::map<std::string, sighting> last_shown_;
 };
 
 }  // namespace muster::apps

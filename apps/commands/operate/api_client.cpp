@@ -35,7 +35,8 @@ errc code_of_refusal(const json::value& body) {
     if (field(body, "code") == to_string(code)) return code;
   }
   if (field(body, "reason") == api::already_bootstrapped) return errc::already_exists;
-  // Release 0.7.0 sends no reason, and has the code `conflict` for every obstacle to a bootstrap.
+  // Fall back on the text for release 0.7.0, which sends no `reason` and uses the code `conflict` for every rejected
+  // bootstrap.
   return field(body, "error").starts_with("the grid is already bootstrapped") ? errc::already_exists : errc::conflict;
 }
 

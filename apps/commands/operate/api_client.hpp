@@ -23,8 +23,8 @@ class api_client {
   explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading,
                       agent_client::need needs = agent_client::need::replica);
 
-  /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` or `already_exists`
-  /// if the replica has refused; any other means that the session is of no further use.
+  /// Calls a route, and blocks until the answer or a timeout. `path` has the segments after `/api/v1`. If the replica
+  /// rejects the request, the error is `conflict` or `already_exists`. After any other error, create a new client.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
                                          const pairs& parameters = {}, std::string body = {}) const;
   /// Reads one item like `call`, but returns null if the replica answers with the code `not_found`.
@@ -41,7 +41,7 @@ class api_client {
   bool names_replica_{false};
   bool can_pass_to_master_{false};
   const agent_client* agent_{};
-  const result<ice::admin_client>* session_{};  ///< null if there is `agent_`
+  const result<ice::admin_client>* session_{};  ///< the Ice session; null if `agent_` is used
 };
 
 using route_caller = std::function<result<api::response>(const api::request&)>;

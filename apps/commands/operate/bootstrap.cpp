@@ -13,7 +13,7 @@
 namespace muster::apps::operate {
 namespace {
 
-/// A script may have started the agent just now.
+/// How long to wait for the agent to answer, because a script may have only just started it.
 constexpr std::chrono::seconds agent_start_patience{5};
 constexpr std::chrono::seconds new_grid_patience{20};
 
@@ -28,7 +28,8 @@ auto retry_for(duration patience, const Attempt& attempt) {
   }
 }
 
-/// Returns the replicas, once the next command would find the first token and all servers.
+/// Checks that the new grid is ready for further commands: `admin-token` exists, and all server agents have joined.
+/// Returns the replicas.
 result<json::value> check_new_grid(const config::property_map& properties) {
   const auto agent = agent_client::connect(properties, agent_client::need::local_token);
   if (!agent) return fail(agent.error());

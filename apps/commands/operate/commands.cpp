@@ -18,7 +18,7 @@ namespace {
 constexpr int status_with_problems = 3;
 
 /// Removes the fields that change all the time, so that `--watch` appends output only for real changes.
-json::value without_drift(json::value status) {
+json::value without_volatile_fields(json::value status) {
   for (auto& problem : status.at("problems").as_array()) problem.as_object().erase("age_s");
   for (auto& node : status.at("nodes").as_array()) node.as_object().erase("load");
   return status;
@@ -30,7 +30,7 @@ result<int> watch_status(const command_line& line, std::optional<api_client>& re
   do {
     const auto status = registry->call("GET", {"status"});
     if (!status && status.error().code == errc::permission_denied) return fail(status.error());
-    const auto current = status ? without_drift(*status) : json::value(status.error().message);
+    const auto current = status ? without_volatile_fields(*status) : json::value(status.error().message);
     if (std::exchange(shown, current) != current || redraws) {
       if (redraws) fmt::print("\033[H\033[J");
       if (status) fmt::print("{}", line.writes_json ? json_line(*status) : status_view(*status) + '\n');
@@ -51,7 +51,7 @@ void warn_of_next_start(const command_line& line, const json::value& server) {
                             grid_options_text(line.properties)));
 }
 
-/// Returns the answers of the servers for which the verb has succeeded.
+/// Runs the verb on each server, and prints the outcomes. Returns the answers for the servers where it succeeded.
 json::array apply_to_servers(const command_line& line, const api_client& registry, const json::array& servers) {
   const bool describes = line.verb == "describe";
   const auto apply = [&](const std::string& id) {
@@ -81,8 +81,8 @@ json::array apply_to_servers(const command_line& line, const api_client& registr
   return answers;
 }
 
-/// `muster run web` names its servers web-1 and so on, so a user may well give `web` as an id. Returns the only id of
-/// the line if an application has that name, or else an empty text.
+/// If the command line has a single server id that is really an application's name, returns that name, and otherwise an
+/// empty string. The mistake is likely, because `muster run web` names its servers web-1, web-2 and so on.
 std::string application_given_as_id(const command_line& line, const api_client& registry) {
   if (line.selection.size() != 1 || line.selection.front().first != "id") return {};
   const auto& name = line.selection.front().second;
@@ -131,7 +131,7 @@ result<int> command_node(const command_line& line, const api_client& registry) {
   const auto describe = [&] {
     auto node = registry.call("GET", {"nodes", line.name});
     if (describes || !node || field(*node, "state") != "up") return node;
-    // The master has drained the node, but the replica that answers here may not have heard of that yet.
+    // Ask the master too: it has begun the drain, but the replica that answered may not know that yet.
     const auto at_master = registry.call("GET", {"nodes", line.name}, {{"at", "master"}});
     return at_master ? at_master : node;
   };
@@ -161,7 +161,8 @@ result<int> promote_replica(const command_line& line) {
     return registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
   };
   auto replicas = promote();
-  // A slave may have forwarded the command to a master that had just failed. It has noticed by now, so retry once.
+  // A slave may have forwarded the command to a master that had just failed. The slave has noticed the failure by now,
+  // so retry once.
   if (!replicas && replicas.error().code == errc::outcome_unknown) replicas = promote();
   if (!replicas) return fail(replicas.error());
   fmt::print("{}", line.writes_json ? json_line(*replicas) : printable(line.name) + ": master\n");

@@ -18,7 +18,7 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> bootstrap_grid(const command_line& line);
 /// Defined in revoke.cpp.
 [[nodiscard]] result<int> revoke_machine(const command_line& line);
-/// Works on the folder of a stopped node, and calls no replica.
+/// Runs `muster nodes leave`. It changes the data directory of a stopped node, and calls no replica.
 [[nodiscard]] result<int> leave_grid(const command_line& line);
 [[nodiscard]] result<int> command_servers(const command_line& line, const api_client& registry);
 /// Defined in restart.cpp.

@@ -6,8 +6,8 @@
 
 namespace muster::apps::operate {
 
-/// While it exists, SIGINT and SIGTERM print a text on standard error before they end the process. A process has one at
-/// a time.
+/// Prints a text on standard error if SIGINT or SIGTERM terminates the process during this object's lifetime. Only one
+/// instance may exist at a time.
 class interrupt_notice {
  public:
   explicit interrupt_notice(std::string text);

@@ -10,7 +10,7 @@ namespace muster::apps::operate {
 
 result<int> leave_grid(const command_line& line) {
   const std::filesystem::path given{line.name};
-  // An agent keeps its node's folder below its own.
+  // An agent keeps its node's data in the subdirectory `node`, so try that too.
   for (const auto& folder : {given, given / "node"}) {
     std::error_code failure;
     if (!std::filesystem::exists(folder / "muster" / "lock", failure)) {

@@ -9,24 +9,25 @@
 namespace muster::apps::operate {
 
 struct log_line {
-  std::string file{};  ///< in a journal, the stream
-  std::string time{};  ///< only in a journal
+  std::string file{};  ///< the log file's name, or `stdout` or `stderr` for a line from a journal
+  std::string time{};  ///< the timestamp; only lines from a journal have one
   std::string text{};
   bool lacks_beginning{false};
-  std::size_t shown_bytes{0};  ///< for the receiver of unfinished lines
+  std::size_t shown_bytes{0};  ///< how much of `text` has already been printed
 };
 
-/// Assembles the chunks of one log file into lines. In a journal, it also rejoins lines that were interrupted.
+/// Assembles the chunks of one log file into lines. A journal is a file that interleaves stdout and stderr with
+/// timestamps; there, this class also rejoins a line that the other stream has interrupted.
 class log_lines {
  public:
-  /// The line keeps its address from call to call.
+  /// Receives each line. An unfinished line is passed again later, as the same object.
   using receiver = std::function<void(log_line& line, bool has_ended)>;
 
   log_lines(std::string file, receiver take);
 
-  /// Passes on each line that `text` ends.
+  /// Adds a chunk of the file, and passes each completed line to the receiver.
   void add(std::string_view text);
-  /// Passes on the lines that have not ended. With `ends_them`, they count as ended.
+  /// Passes the unfinished lines to the receiver. If `ends_them` is set, they are treated as complete.
   void flush(bool ends_them);
 
  private:

@@ -12,15 +12,15 @@ class log_printer {
  public:
   explicit log_printer(const command_line& options) : options_{options} {}
 
-  /// From now on, each line of text begins with its server.
+  /// Prefixes each following line of text output with its server's id.
   void name_servers() noexcept { names_servers_ = true; }
-  /// Text shows a line that has not ended as far as it goes. JSON has only whole lines.
+  /// Prints a line. Text output also shows an unfinished line, while JSON output has only complete lines.
   void print(const std::string& server, log_line& line, bool has_ended);
 
  private:
   const command_line& options_;
   bool names_servers_{false};
-  const log_line* open_line_{nullptr};  ///< the unfinished line that is the last output
+  const log_line* open_line_{nullptr};  ///< the line printed last, if it is unfinished
 };
 
 }  // namespace muster::apps::operate

@@ -5,7 +5,7 @@
 namespace muster::apps::operate {
 namespace {
 
-/// The servers up to the last one that has failed. The later ones have not started.
+/// Returns the servers that a failed rollout has tried to start: those of its steps up to the last failed step.
 std::vector<std::string> tried_servers(const json::value& rollout) {
   std::vector<std::string> ids;
   if (field(rollout, "failure").empty()) return ids;
@@ -62,7 +62,8 @@ std::string failed_servers::find_node(const std::string& id, const json::array& 
   const auto has_output = [&](const std::string& node) {
     return !log_source{id, node}.identify(registry_, "stdout").empty();
   };
-  // A copy that starts first usually runs beside its predecessor, whose id differs by a final "b".
+  // In a start-first update, the new copy usually runs on the same node as the old one, so look there first. Their ids
+  // differ by a final "b".
   for (const auto& server : deployed) {
     const auto other = field(server, "id");
     if ((other + 'b' == id || id + 'b' == other) && has_output(field(server, "node"))) return field(server, "node");

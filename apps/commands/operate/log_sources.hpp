@@ -14,7 +14,7 @@ struct log_source {
   std::string node{};  ///< set only if the server is no longer deployed
 
   [[nodiscard]] result<json::value> read(const api_client& registry, pairs parameters) const;
-  /// An id of the file. Empty if the file cannot be read.
+  /// Returns an id that is equal for two names of the same file, or an empty string if the file cannot be read.
   [[nodiscard]] std::string identify(const api_client& registry, std::string_view file) const;
 };
 
@@ -33,7 +33,8 @@ class failed_servers {
   [[nodiscard]] std::string find_node(const std::string& id, const json::array& deployed) const;
 
   const api_client& registry_;
-  std::map<std::pair<std::string, std::string>, std::string> nodes_;  ///< by the ids of the rollout and the server
+  /// Caches `find_node`, keyed by rollout id and server id.
+  std::map<std::pair<std::string, std::string>, std::string> nodes_;
 };
 
 }  // namespace muster::apps::operate

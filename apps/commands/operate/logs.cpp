@@ -23,7 +23,8 @@ class log_follower {
         file_{std::move(file)},
         lines_{file_, std::bind_front(&log_printer::print, &printer, server_)} {}
 
-  /// Prints what is new. Fails only if the session is lost; a file that cannot be read is reported once.
+  /// Prints the lines that were added since the last call. Fails only if the session is lost; a file that cannot be
+  /// read is reported once.
   [[nodiscard]] result<void> catch_up(const api_client& registry, const log_source& source) {
     bool has_news = false;
     for (bool is_at_end = false; !is_at_end;) {
@@ -51,7 +52,8 @@ class log_follower {
     return {};
   }
   [[nodiscard]] bool has_failed() const noexcept { return failures_ != 0; }
-  /// Whether the server may yet turn out to have a journal, which would then replace this file.
+  /// Whether this file may still be replaced by the server's journal, which combines stdout and stderr. That is
+  /// possible until the file has shown some text.
   [[nodiscard]] bool is_provisional() const { return !has_text_ && file_ != node_protocol::journal_log; }
   [[nodiscard]] const std::string& server() const noexcept { return server_; }
 
@@ -64,7 +66,7 @@ class log_follower {
   log_lines lines_;
   std::string cursor_;
   bool has_text_{false};
-  std::uint64_t failures_{0};  ///< in a row
+  std::uint64_t failures_{0};  ///< consecutive failed reads
 };
 
 /// Returns the standard streams that go to a file, or only one if both share a file. With `may_appear`, it returns both
@@ -103,14 +105,14 @@ void follow_server(const command_line& line, const api_client& registry, const l
   }
 }
 
-/// `select` is called before each round of reading.
+/// Prints the logs of the servers that `select` returns. With --follow, `select` is called again before each poll.
 result<int> print_logs(const command_line& line, const api_client& registry,
                        const std::function<std::vector<log_source>()>& select) {
   log_printer printer{line};
   std::list<log_follower> followers;
   do {
     const auto sources = select();
-    // Without a file to read, no other call would notice that the session is lost.
+    // With no log to read, make one call anyway, to notice if the credentials are no longer accepted.
     if (const auto caller = sources.empty() ? registry.call("GET", {"caller"}) : json::value{};
         !caller && caller.error().code == errc::permission_denied) {
       return fail(caller.error());
@@ -121,7 +123,8 @@ result<int> print_logs(const command_line& line, const api_client& registry,
     for (const auto& source : sources) follow_server(line, registry, source, printer, followers);
     if (sources.size() > 1) printer.name_servers();
     for (auto& follower : followers) {
-      // Keep the follower and its position, because the next start-first update reuses the id of the removed server.
+      // Skip a removed server, but keep its follower and read position, because the next start-first update reuses its
+      // id.
       if (source_of(follower) == sources.end()) continue;
       if (const auto outcome = follower.catch_up(registry, *source_of(follower)); !outcome) {
         return fail(outcome.error());

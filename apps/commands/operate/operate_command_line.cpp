@@ -107,7 +107,7 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"token", "remove", "Revoke a token that is stored in the database.", "deployer"},
 });
 
-/// Adds an option that becomes the route's parameter with the option's long name.
+/// Adds an option that is sent as the query parameter of the same name: `--delay 5s` becomes `delay=5s`.
 CLI::Option* add_parameter(CLI::App& parser, operate_command_line::pairs& to, const std::string& option,
                            const char* type_name, const char* description) {
   const auto set = [&to, key = option.substr(option.find("--") + 2)](const std::string& value) {
@@ -257,7 +257,7 @@ void add_token_options(verb_parser& parser, const operate_row& row, operate_comm
       ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
 }
 
-/// Moves the positional arguments of a verb of `servers` into the line.
+/// Moves the positional arguments of `muster servers VERB` into `line`: the server ids and, for `signal`, the signal.
 result<void> select_servers(const operate_row& row, std::vector<std::string> words, operate_command_line& line) {
   if (row.verb == "signal") {
     if (words.size() < (line.selection.empty() ? 2 : 1)) {

@@ -19,8 +19,8 @@ struct operate_command_line {
   std::string help{};  ///< if not empty, only this text is printed
   std::string noun{};
   std::string verb{};     ///< empty for `status`
-  std::string program{};  ///< for messages
-  std::string name{};     ///< of a node, a replica, a service, an instance or a folder
+  std::string program{};  ///< the full command, for use in messages
+  std::string name{};     ///< the operand: a node, a replica, a service, an instance or a directory
   pairs selection{};      ///< the parameters of the route that lists the items
   pairs parameters{};     ///< the parameters of the verb's route
   pairs properties{};
@@ -34,10 +34,11 @@ struct operate_command_line {
 /// Whether the words are `token create`, `list` or `remove`, and not `token NAME`.
 [[nodiscard]] bool is_token_verb(std::span<const std::string> arguments);
 
-/// `arguments` begin with the noun, such as `servers`. Fails with `invalid_argument` and one sentence.
+/// Parses an operator's command. `arguments` begin with the noun, such as `servers`. Wrong usage fails with
+/// `invalid_argument` and a one-sentence message.
 [[nodiscard]] result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments);
 
-/// Declares the command that has the name of `noun`, with its verbs. Reading one of them fills `line`.
+/// Declares the verbs of the command `noun`, such as `servers`. Parsing a verb fills `line`.
 void declare_operate(verb_parser& noun, operate_command_line& line);
 
 }  // namespace muster::config

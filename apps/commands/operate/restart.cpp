@@ -20,7 +20,7 @@
 namespace muster::apps::operate {
 namespace {
 
-/// Prints what becomes of each server, once.
+/// Prints the outcome of the restart for each server, once per server.
 class restart_report {
  public:
   explicit restart_report(const command_line& line) : line_{line} {}
@@ -44,7 +44,7 @@ class restart_report {
     }
   }
 
-  /// Adds what the master has done so far.
+  /// Fetches the rollout's record from the master, and prints the steps that have finished since the last call.
   void catch_up(const api_client& registry, const std::string& rollout_id) {
     const auto found = registry.call("GET", {"rollouts"}, {{"rollout", rollout_id}, {"at", "master"}});
     if (!found || found->as_array().empty()) return;
@@ -64,7 +64,7 @@ class restart_report {
     show_progress(has_open_step ? printable(rollout_text(record)) + " ..." : "");
   }
 
-  /// Returns the exit status. `count` servers were selected.
+  /// Prints the final result, and returns the exit status. `count` is the number of selected servers.
   [[nodiscard]] int finish(const result<void>& outcome, std::size_t count) const {
     show_progress({});
     if (!outcome) {
@@ -98,7 +98,8 @@ result<void> report_plan(const command_line& line, const rollout::record& planne
   return planned.steps.empty() ? fail(errc::not_found, "none of these servers can be restarted") : result<void>{};
 }
 
-/// A replica before 0.8.0 does not protect the last instance in a single restart, and rejects the parameter for that.
+/// Whether the route that restarts one server accepts `allow-down`. A replica before 0.8.0 rejects that parameter,
+/// because it does not protect a service's last instance on this route.
 bool takes_allow_down(const api_client& registry) {
   const auto routes = registry.call("GET", /*path=*/{}).value_or(json::array{});
   return std::ranges::any_of(routes.as_array(), [](const json::value& route) {
@@ -108,7 +109,7 @@ bool takes_allow_down(const api_client& registry) {
 }
 
 /// Drives the restart without a master. Nothing is stored, and one request checks, withdraws, restarts and verifies a
-/// server. So the effects before and after `action::restart` succeed at once.
+/// server. That request is sent for `action::restart`, so the state machine's other steps need no work.
 result<void> restart_by_command(const command_line& line, const api_client& registry, rollout::record planned,
                                 restart_view& grid, restart_report& report) {
   auto parameters = line.parameters;
@@ -139,7 +140,7 @@ result<void> restart_by_command(const command_line& line, const api_client& regi
   return core.outcome()->completed;
 }
 
-/// Returns nothing if no master has begun the restart.
+/// Has the master run the restart, and waits for the outcome. Returns nullopt if no master has begun the restart.
 std::optional<result<void>> restart_by_master(const command_line& line, const api_client& registry,
                                               const std::string& application, restart_report& report) {
   const auto id = new_rollout_id(registry.call("GET", {"replicas"}, {{"at", "master"}}));

@@ -8,18 +8,19 @@
 
 namespace muster::apps::operate {
 
-/// The `grid_view` for a restart that the command plans or drives, built from a replica's latest answers. It has no
-/// process ids, so the core repeats an unfinished step in full, including the health check that only the route runs.
+/// The `grid_view` for a restart that the command plans or drives, built from a replica's latest answers. It omits
+/// process ids on purpose. The state machine then retries an unfinished step with a new restart request, which also
+/// runs the health check.
 class restart_view final : public rollout::grid_view {
  public:
   /// `servers` is an answer of `/api/v1/servers`.
   void update(const api_client& registry, const json::array& servers);
-  /// As `muster nodes list` shows it, or `failing` if the node's disk fails.
+  /// Returns the node's state as `muster nodes list` shows it, or `failing` if its disk is failing.
   [[nodiscard]] std::string state_of(const std::string& node) const { return field(nodes_, node); }
 
   [[nodiscard]] rollout::server_view server(const std::string& id) const override { return servers_.at(id); }
   [[nodiscard]] rollout::node_state node(const std::string& name) const override;
-  /// The replica checks this when it is asked to restart a server.
+  /// Reports no outages, because the replica checks for them itself on each restart request.
   [[nodiscard]] std::vector<rollout::outage> outages(const rollout::disruption& /*wanted*/,
                                                      rollout::direction /*way*/) const override {
     return {};

@@ -12,8 +12,8 @@
 namespace muster::apps::operate {
 namespace {
 
-/// Retries if the answer is lost. The revocation closes the machine's connections, and one of them may have carried the
-/// request. The next attempt uses another connection.
+/// Sends the revocation, and retries if the answer is lost. The revocation closes the machine's connections, and one of
+/// them may have carried the request. The next attempt uses another connection.
 result<json::value> revoke_until_answered(const command_line& line) {
   constexpr int attempts_max = 10;
   const auto revoke = [&] {

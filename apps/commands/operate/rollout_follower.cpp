@@ -18,7 +18,7 @@
 namespace muster::apps::operate {
 namespace {
 
-/// How long the command waits for a master that drives its rollout.
+/// How long to wait for a master to continue the rollout, for example after a failover.
 constexpr std::chrono::seconds successor_patience{60};
 
 void warn_of_left_out(const std::string& program, const json::value& update) {
@@ -116,7 +116,7 @@ result<void> rollout_follower::follow(const error& refusal) {
     }
     if (found && field(record_, "running") == "true") {
       deadline = os::now() + successor_patience;
-      // A pipeline has no terminal, and so does not see the progress line.
+      // Print the reason as a warning too, because the progress line appears only on a terminal and not in a CI log.
       if (const auto reason = field(record_, "waiting");
           std::exchange(wait_reason, reason) != reason && !reason.empty()) {
         show_progress({});

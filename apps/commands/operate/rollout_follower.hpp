@@ -36,7 +36,7 @@ class rollout_follower {
   struct subject {
     std::string program;  ///< the command, for messages
     std::string application;
-    std::string id;  ///< if it is empty, the command cannot follow
+    std::string id;  ///< the rollout's id; if empty, the rollout cannot be followed
     bool is_restart{false};
   };
 

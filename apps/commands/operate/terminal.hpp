@@ -20,16 +20,16 @@ struct table_cell {
 using table = std::vector<std::vector<table_cell>>;
 
 [[nodiscard]] bool is_terminal();
-/// Has colour only on a terminal, and without NO_COLOR.
+/// Returns the text in the given colour, or uncoloured if the output is not a terminal or NO_COLOR is set.
 [[nodiscard]] std::string painted(std::string_view text, colour wanted);
 /// Aligns the columns. An empty cell shows a dash.
 [[nodiscard]] std::string aligned(const table& rows);
-/// Such as `45s`, `12m` or `3d`.
+/// Formats an age compactly, such as `45s`, `12m` or `3d`.
 [[nodiscard]] std::string age_text(std::int64_t seconds);
 
 /// Replaces the line of progress on standard error, if that is a terminal. An empty text removes it.
 void show_progress(std::string_view text);
-/// Flushes standard output and waits. Returns false once nothing reads that output.
+/// Flushes standard output and sleeps for `time`. Returns false if the output's reader has gone, as with a closed pipe.
 [[nodiscard]] bool pause_while_read(std::chrono::milliseconds time);
 
 }  // namespace muster::apps::operate

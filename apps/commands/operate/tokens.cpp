@@ -14,7 +14,7 @@ result<int> command_token(const command_line& line, const api_client& registry) 
     fmt::print("{}", line.writes_json ? json_line(*remaining) : printable(line.name) + ": removed\n");
     return 0;
   }
-  // Only the hash leaves this process.
+  // Generate the token here, and send only its hash to the grid.
   const auto token = os::make_bearer_token();
   auto parameters = line.parameters;
   parameters.emplace_back("hash", os::hash_of_token(token));

@@ -56,7 +56,8 @@ std::string problems_view(const json::array& problems) {
   return out;
 }
 
-/// Empty if there is no rollout. A replica of 0.2.0 lists none.
+/// Formats the table of rollouts. Returns an empty string if there are none, or if the replica (0.2.0) does not list
+/// them.
 std::string rollouts_view(const json::value& status) {
   const auto* rollouts = status.as_object().if_contains("rollouts");
   if (rollouts == nullptr || rollouts->as_array().empty()) return {};
@@ -71,7 +72,7 @@ std::string rollouts_view(const json::value& status) {
 
 std::string rollout_text(const json::value& rollout) {
   const auto running = field(rollout, "running");
-  std::string state = "unfinished";  // a replica of 0.2.0 does not say whether it runs
+  std::string state = "unfinished";  // a replica of 0.2.0 omits the field `running`
   const auto reason = field(rollout, "waiting");
   if (running == "false") state = "interrupted";
   if (running == "true") state = field(rollout, "failure").empty() ? "running" : "rolling back";

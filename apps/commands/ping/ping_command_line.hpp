@@ -26,7 +26,7 @@ using ping_command = std::variant<show_text, ping_replica>;
 /// Parses the arguments after `ping`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<ping_command> parse_ping(std::span<const std::string> arguments);
 
-/// Declares `muster ping`. Reading it sets `parsed`.
+/// Declares `muster ping`. Parsing the command sets `parsed`.
 void declare_ping(verb_parser& verb, ping_command& parsed);
 
 }  // namespace muster::config

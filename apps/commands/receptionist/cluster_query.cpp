@@ -49,7 +49,7 @@ class cluster_query {
   }
 
   [[nodiscard]] result<std::string> members() const {
-    // A guest learns the members before any listing.
+    // Wait for a dummy listing. A guest receives the members before any listing, so they are known afterwards.
     if (const auto found = listing_of(any_key{}); !found) return fail(found.error());
     const auto snapshot = guest_.cluster()->members();
     std::string text;
@@ -63,7 +63,8 @@ class cluster_query {
   }
 
  private:
-  /// Uses a tell instead of an ask, because the guest's shutdown would wait for an unanswered ask.
+  /// Fetches the key's complete listing. Uses a tell instead of an ask, because the guest's shutdown would wait for an
+  /// unanswered ask.
   [[nodiscard]] result<any_listing> listing_of(const any_key& key) const {
     const auto answer = std::make_shared<std::promise<any_listing>>();
     auto future = answer->get_future();
@@ -105,7 +106,7 @@ result<std::string> query_cluster(const config::receptionist_command_line& line,
   if (timeout && *timeout > std::chrono::hours{24}) {
     return fail(errc::invalid_argument, "--timeout is '{}'; the limit is 24h", line.timeout);
   }
-  properties.erase("cluster.http");  // the file may be that of a member on this machine
+  properties.erase("cluster.http");  // the configuration may belong to a local member, which already uses this port
   auto pool = os::actor_pool::make({.threads = 1});
   if (!pool) return fail(std::move(pool).error());
   const cluster_query query{*std::move(pool), std::move(properties), log, timeout, line.writes_json};

@@ -7,8 +7,8 @@
 
 namespace muster::apps {
 
-/// Asks a cluster as a guest, for the verbs `find`, `keys` and `members`. Returns what to print, which is the complete
-/// answer.
+/// Runs the verb `find`, `keys` or `members` by connecting to the cluster as a guest. Waits for a complete answer, and
+/// returns the text to print.
 [[nodiscard]] result<std::string> query_cluster(const config::receptionist_command_line& line,
                                                 config::property_map properties, event_log& log);
 

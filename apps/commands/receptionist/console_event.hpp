@@ -44,7 +44,7 @@ class event_sink {
 
 [[nodiscard]] boost::json::object member_fields(std::string_view status, const actor_node& node,
                                                 std::string_view address);
-/// The key, then `extra_fields`, then the actors.
+/// Returns the fields of a `listing` event, in this order: the key, `extra_fields`, and the actors.
 [[nodiscard]] boost::json::object listing_fields(const any_listing& listing, const boost::json::object& extra_fields);
 
 /// Formats the event as `{"event":"listing",…,"t_us":1234}`, without a line feed.

@@ -27,9 +27,9 @@ struct receptionist_command_line {
   bool writes_json{};               ///< --json
   /// The arguments of the form `--Name=Value`, in order. As in Ice, `--Name` alone means 1.
   std::vector<std::pair<std::string, std::string>> properties;
-  std::string key;      ///< of `find`, or the prefix of `keys`
+  std::string key;      ///< the key for `find`, or the prefix for `keys`
   std::string timeout;  ///< --timeout
-  std::string help;     ///< of a verb
+  std::string help;     ///< a verb's help text, if it was requested
 
   [[nodiscard]] bool is_query() const noexcept { return requested >= action::find; }
 };

@@ -29,7 +29,8 @@ namespace {
 using operate::field;
 
 constexpr std::chrono::seconds agent_start_timeout{10};
-/// An agent that answers may still lack its token, its node, or the newest reports of other nodes.
+/// How long to keep retrying once the agent answers. A new agent may still lack its token, its node, or the latest
+/// reports of other nodes.
 constexpr std::chrono::seconds agent_settle_timeout{3};
 
 void pause_between_polls() {
@@ -54,8 +55,9 @@ result<program_application> plan_deployment(const config::deploy_program& comman
   return plan_application(*line, *whole, found);
 }
 
-/// The command is a retry if it would change nothing after the running update. Planning from the present state would
-/// not show that, because the update's finished steps affect the ids and the placement of the copies.
+/// Detects that the command repeats an update that is still running, and sets `start.same_rollout` if so. It plans
+/// against the update's target, and checks that nothing would change. The present state is unsuitable for that, because
+/// the finished steps affect the ids and the placement of the copies.
 void recognise_retry(const config::deploy_program& command, const program_template& program, starting_point& start) {
   const auto& target = start.found.running_update;
   if (!target || !target->has_timing_of(strategy_for(command, start.found))) return;
@@ -76,7 +78,7 @@ result<void> prepare(const config::deploy_program& command, const program_templa
   return plan_deployment(command, program, start.found).map([&](auto planned) { start.wanted = std::move(planned); });
 }
 
-/// Tries again while the agent may be starting.
+/// Connects to the grid and plans the deployment. Retries for a few seconds, because the agent may still be starting.
 result<starting_point> await_grid(const config::deploy_program& command, const program_template& program) {
   auto deadline = os::now() + agent_start_timeout;
   for (;; pause_between_polls()) {
@@ -92,15 +94,15 @@ result<starting_point> await_grid(const config::deploy_program& command, const p
                      "this needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
                      "from `muster token create NAME --right admin`");
     }
-    const bool may_mend =
+    const bool should_retry =
         !outcome && (outcome.error().code == errc::unavailable || outcome.error().code == errc::not_found);
-    operate::show_progress(may_mend && os::now() < deadline ? "waiting for the agent ..." : "");
+    operate::show_progress(should_retry && os::now() < deadline ? "waiting for the agent ..." : "");
     if (outcome) return start;
-    if (!may_mend || os::now() >= deadline) return fail(outcome.error());
+    if (!should_retry || os::now() >= deadline) return fail(outcome.error());
   }
 }
 
-/// Needs no grid: without one, the copies go to the nodes of `--on`, or to this machine.
+/// Implements `--print`. If no grid answers, the copies are placed on the nodes given with `--on`, or on this machine.
 result<void> print_descriptor(const config::deploy_program& command, const program_template& program) {
   starting_point start{std::make_unique<operate::api_client>(command.properties)};
   if (auto surveyed = prepare(command, program, start); !surveyed) {
@@ -133,7 +135,7 @@ struct deployment_report {
   }
 };
 
-/// Copies often share a cause, so only the first warning is printed.
+/// Prints the first health check warning of the copies. The others are omitted, because they often have the same cause.
 void print_check_warning(const operate::api_client& grid, const std::string& name) {
   const auto servers = grid.call("GET", {"servers"}, {{"app", name}}).value_or(boost::json::array{});
   for (const auto& server : servers.as_array()) {
@@ -144,7 +146,8 @@ void print_check_warning(const operate::api_client& grid, const std::string& nam
   }
 }
 
-/// Warns of copies that could not be installed, as on a failing disk. They still pass, but run the previous program.
+/// Warns of copies that could not be installed, as on a failing disk. They still pass their checks, but run the
+/// previous program.
 void print_held_copies(const operate::api_client& grid, const program_application& wanted) {
   const auto problems = grid.call("GET", {"problems"}).value_or(boost::json::array{});
   for (const auto& problem : problems.as_array()) {
@@ -155,7 +158,7 @@ void print_held_copies(const operate::api_client& grid, const program_applicatio
 }
 
 /// Removes the copies on nodes that are down or drained from `tally.troubles`, and returns their numbers.
-std::vector<int> excuse_copies(const starting_point& start, copies_tally& tally) {
+std::vector<int> exclude_away_copies(const starting_point& start, copies_tally& tally) {
   std::vector<int> out;
   for (const auto& [number, name] : start.wanted.copies) {
     const auto node = std::ranges::find(start.found.nodes, name, &known_node::name);
@@ -176,7 +179,7 @@ result<void> report_copies(const config::deploy_program& command, const starting
   std::vector<int> away;
   for (const auto deadline = os::now() + agent_settle_timeout;; pause_between_polls()) {
     tally = count_copies(*start.grid, wanted);
-    if (tally) away = excuse_copies(start, *tally);
+    if (tally) away = exclude_away_copies(start, *tally);
     if ((tally && tally->troubles.empty()) || os::now() >= deadline) break;
   }
   if (!tally) return fail(tally.error());
@@ -198,7 +201,7 @@ result<void> report_copies(const config::deploy_program& command, const starting
               "the change is stored, but the nodes of all copies are down or drained; see `muster nodes list`");
 }
 
-/// A command that only scales leaves the stored strategy alone.
+/// Whether the command sets the update strategy. A command that only changes the number of copies does not.
 bool sets_strategy(const config::deploy_program& command) { return command.keeps || !command.command.empty(); }
 
 bool changes_strategy(const config::deploy_program& command, const grid_survey& found) {
@@ -235,7 +238,7 @@ void report_changes(const config::deploy_program& command, const starting_point&
 operate::pairs policy_of(const config::deploy_program& command, const grid_survey& found) {
   const auto strategy = strategy_for(command, found);
   const bool stores_strategy = sets_strategy(command) && found.stores_strategies;
-  const bool rolls = found.deployed || stores_strategy;  // for a new application, that means only to wait
+  const bool rolls = found.deployed || stores_strategy;  // for a new application, `rolling` only waits for the servers
   operate::pairs policy{{rolls ? "rolling" : "wait", "true"}};
   if (rolls) policy.emplace_back("delay", to_duration_text(strategy.delay));
   if (strategy.stable_time != duration{}) policy.emplace_back("stable", to_duration_text(strategy.stable_time));

@@ -21,7 +21,7 @@ std::string from_literal(std::string_view text) {
   return out;
 }
 
-/// The options for which `template_of` gives this program.
+/// The inverse of `template_of`: reconstructs the `muster run` options from a deployed program.
 config::deploy_program options_of(const program_application& deployed) {
   const auto& program = deployed.program;
   const auto property = [&](std::string_view name) {
@@ -43,7 +43,8 @@ config::deploy_program options_of(const program_application& deployed) {
       .is_on_demand = program.activation == "on-demand"};
   std::ranges::transform(program.options, std::back_inserter(out.command), from_literal);
   std::ranges::transform(program.environment, std::back_inserter(out.environment), from_literal);
-  if (out.port != 0 && !out.environment.empty()) out.environment.erase(out.environment.begin());  // it is PORT
+  // Drop PORT, which `template_of` adds itself.
+  if (out.port != 0 && !out.environment.empty()) out.environment.erase(out.environment.begin());
   if (const auto tags = property("Muster.Service.Tags"); !tags.empty()) out.tags = {tags};
   return out;
 }

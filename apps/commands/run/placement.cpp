@@ -20,7 +20,7 @@ result<std::vector<known_node>> candidates_for(const config::deploy_program& wan
       return fail(errc::not_found, "--on: there is no node '{}'; `muster nodes list` shows them", name);
     }
     const bool has_copy = std::ranges::count(placed, name, &placed_copies::value_type::second) != 0;
-    if (found->is_away && has_copy) continue;  // it keeps its copies, and gets no more
+    if (found->is_away && has_copy) continue;  // the node keeps its copies, but gets no new ones
     if (!found->obstacle.empty()) return fail(errc::unavailable, "--on: node '{}' {}", name, found->obstacle);
     out.push_back(*found);
   }
@@ -36,7 +36,7 @@ tl::unexpected<error> no_candidate(const config::deploy_program& wanted, const s
   return fail(errc::unavailable, "no node can run a program; for example, '{}' {}", nodes[0].name, nodes[0].obstacle);
 }
 
-/// The numbers of the copies that there should be.
+/// Chooses the numbers of the copies to deploy. It prefers existing copies that are on an allowed node and serving.
 std::set<int> choose_numbers(const config::deploy_program& wanted, const placed_copies& placed,
                              const std::set<int>& serving) {
   std::vector<std::tuple<bool, bool, int>> best_first;

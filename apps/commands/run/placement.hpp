@@ -12,17 +12,18 @@ namespace muster::apps {
 
 struct known_node {
   std::string name{};
-  std::string obstacle{};  ///< why it takes no new copy, such as "is down"; empty if it does
+  std::string obstacle{};  ///< why the node cannot take a new copy, such as "is down"; empty if it can
   std::uint64_t servers{0};
-  std::string version{};  ///< empty unless it is connected
+  std::string version{};  ///< empty unless the node is connected
   bool is_away{false};    ///< down or drained
 };
 
-/// The node of each copy, by its number. The numbers begin at 1, and may have gaps.
+/// Maps each copy's number to its node. The numbers begin at 1, and may have gaps.
 using placed_copies = std::map<int, std::string>;
 
 /// Assigns each copy to a node. A copy in `placed` stays there, unless `--on` excludes its node or there are too many
-/// copies. Scaling down first removes the copies that are not `serving`. A new copy goes to the node with the fewest.
+/// copies. Scaling down first removes the copies that are not `serving`. A new copy goes to the node with the fewest
+/// copies.
 [[nodiscard]] result<placed_copies> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
                                                  const std::vector<known_node>& nodes, const placed_copies& placed,
                                                  const std::set<int>& serving);

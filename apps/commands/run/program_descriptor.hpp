@@ -11,7 +11,7 @@
 
 namespace muster::apps {
 
-/// The application of one service of `muster run`.
+/// The application that `muster run` deploys for one service: a program, and the nodes of its copies.
 struct program_application {
   std::string name{};
   program_template program{};
@@ -21,8 +21,8 @@ struct program_application {
   /// The nodes that had the copies before `--copies 0`, and may still have their files. It is also set if an update has
   /// removed copies because `--copies` was omitted, so that a rollback can restore them.
   std::vector<std::string> former_nodes{};
-  /// With `--start-first` the old and the new copies run side by side, so their ids change between `web-1` and
-  /// `web-1b`.
+  /// Whether the server ids end in `b`. With `--start-first` the old and the new copies run side by side, so each
+  /// update alternates between ids such as `web-1` and `web-1b`.
   bool has_second_ids{false};
 
   /// The suffix of a copy's server id, such as `1` or `1b`.
@@ -32,8 +32,8 @@ struct program_application {
 
 [[nodiscard]] std::string descriptor_text(const program_application& application);
 
-/// Reads the JSON of a descriptor. Returns nothing unless it has the description of `muster run`. If it was edited
-/// beyond what that command writes, the result may have fewer copies, or no program.
+/// Reads a deployed application from its descriptor's JSON. Returns nullopt if `muster run` did not create it. If the
+/// descriptor was edited by hand, the result may lack some copies or the program.
 [[nodiscard]] std::optional<program_application> read_program_application(const std::string& name,
                                                                           const boost::json::value& descriptor);
 

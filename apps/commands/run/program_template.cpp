@@ -46,7 +46,7 @@ result<std::string> absolute_path(const std::string& path) {
   std::error_code failure;
   const auto whole = path.starts_with('/') ? std::filesystem::path{path} : folder_as_typed(failure) / path;
   if (failure) return fail(errc::invalid_argument, "cannot resolve '{}': {}", path, failure.message());
-  // After a symlink, removing `..` from the text can change which file the path names.
+  // Normalise the path only if it still names the same file. After a symlink, removing `..` can change that.
   const auto shortened = whole.lexically_normal();
   const bool is_same = std::ranges::count(whole, "..") == 0 || std::filesystem::equivalent(whole, shortened, failure);
   auto out = (is_same ? shortened : whole).string();
@@ -89,10 +89,11 @@ result<std::string> stop_signal_of(const config::deploy_program& wanted) {
   return name ? name : fail(errc::invalid_argument, "--stop-signal: {}", name.error().message);
 }
 
-/// Gives the paths, the check and the signal the form of a descriptor, and fills in a fixed port.
+/// Converts the paths, the check and the signal to the form that a descriptor needs, and substitutes a fixed port for
+/// `{port}`.
 result<void> resolve_program(config::deploy_program& wanted) {
   auto& program = wanted.command.front();
-  // Each node looks for a bare name in its PATH.
+  // Leave a program name without a slash as it is. Each node looks it up in its own PATH.
   const auto path = program.find('/') != std::string::npos ? absolute_path(program) : program;
   const auto directory = absolute_path(wanted.directory.empty() ? "." : wanted.directory);
   const auto file = wanted.environment_file.empty() ? "" : absolute_path(wanted.environment_file);

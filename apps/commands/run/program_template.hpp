@@ -8,7 +8,7 @@
 
 namespace muster::apps {
 
-/// What all copies of a program have in common. The texts are those of a descriptor, so a literal `${` is `$${`.
+/// What all copies of a program have in common. The strings use descriptor syntax, so a literal `${` is written `$${`.
 struct program_template {
   std::string exe{};
   std::string pwd{};
@@ -27,8 +27,8 @@ struct program_template {
   friend bool operator==(const program_template&, const program_template&) = default;
 };
 
-/// Makes the paths absolute. Fails with `invalid_argument` for options that exclude each other, and for what a
-/// descriptor cannot say. `wanted` has a program.
+/// Builds the template from a command line, which must include a program, and makes its paths absolute. Fails with
+/// `invalid_argument` if options conflict, or if a descriptor cannot represent a value.
 [[nodiscard]] result<program_template> template_of(config::deploy_program wanted);
 
 /// Checks a command line without a program. Fails with `invalid_argument` if it has an option that configures the

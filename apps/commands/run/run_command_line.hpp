@@ -20,7 +20,7 @@ struct deploy_program {
   int copies{1};
   bool has_copies{false};  ///< --copies was given
   bool keeps{false};       ///< --keep: omitted options keep their deployed values
-  int port{0};             ///< 0: each node chooses
+  int port{0};             ///< 0 lets each node choose a free port
   std::string check{};     ///< a path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
   std::string delay{};
@@ -49,7 +49,7 @@ using run_command = std::variant<show_text, deploy_program>;
 /// Parses the arguments after `run`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<run_command> parse_run(std::span<const std::string> arguments);
 
-/// Declares `muster run`. Reading the words before `--` sets `parsed`, without its program.
+/// Declares `muster run`. Parsing sets `parsed` from the options before `--`; `parse_run` then adds the program.
 void declare_run(verb_parser& verb, run_command& parsed);
 
 }  // namespace muster::config

@@ -72,8 +72,9 @@ void read_kept_copies(const boost::json::value& node, program_application& kept)
   }
 }
 
-/// Empty unless the node is known to be too old for the program.
-std::string age_obstacle(const known_node& node, const program_template& program) {
+/// Returns why the node's version is too old for the program. Returns an empty string if the version is new enough or
+/// unknown.
+std::string version_obstacle(const known_node& node, const program_template& program) {
   const auto predates = [&](catalog::release release) {
     return !node.version.empty() && !catalog::is_at_least(node.version, release);
   };
@@ -84,17 +85,17 @@ std::string age_obstacle(const known_node& node, const program_template& program
   return {};
 }
 
-std::vector<known_node> with_age_obstacles(std::vector<known_node> nodes, const program_template& program) {
+std::vector<known_node> with_version_obstacles(std::vector<known_node> nodes, const program_template& program) {
   for (auto& node : nodes) {
-    if (node.obstacle.empty()) node.obstacle = age_obstacle(node, program);
+    if (node.obstacle.empty()) node.obstacle = version_obstacle(node, program);
   }
   return nodes;
 }
 
 /// Fails if a copy stays on a node that is too old for the program. A master before 0.5 does not check this.
-result<void> check_node_ages(const program_application& wanted, const std::vector<known_node>& nodes) {
+result<void> check_node_versions(const program_application& wanted, const std::vector<known_node>& nodes) {
   for (const auto& node : nodes) {
-    const auto obstacle = age_obstacle(node, wanted.program);
+    const auto obstacle = version_obstacle(node, wanted.program);
     if (obstacle.empty() || std::ranges::count(wanted.copies, node.name, &placed_copies::value_type::second) == 0) {
       continue;
     }
@@ -116,7 +117,8 @@ result<grid_survey> survey_grid(const operate::api_client& grid, const std::stri
     if (!*exists) read_kept_copies(node, found.kept);
   }
   if (const auto read = *exists ? read_deployed(grid, name, found) : result<void>{}; !read) return fail(read.error());
-  // The request may pass through any of the replicas that serve. Only the master knows the version of a missing one.
+  // Use newer parameters only if all replicas support them, because any replica may forward the request. Only the
+  // master knows the version of a replica that is down, so ask it too if necessary.
   const auto replicas = grid.call("GET", {"replicas"});
   if (!operate::all_run(replicas, catalog::release_with::application_versions)) found.tag.clear();
   found.stores_strategies =
@@ -140,7 +142,7 @@ result<program_application> plan_application(config::deploy_program command, con
     for (const auto& node : before.former_nodes) last_copies.emplace(static_cast<int>(last_copies.size()) + 1, node);
   }
   if (!found.kept.copies.empty()) {
-    // A kept copy stays up only if it gets the same id on the same node.
+    // Reuse the ids and nodes of the copies that are still running, so that they are not stopped.
     last_copies = found.kept.copies;
     out.has_second_ids = found.kept.has_second_ids;
   }
@@ -150,7 +152,7 @@ result<program_application> plan_application(config::deploy_program command, con
   if (command.copies == 0 || drops_copies) {
     for (const auto& [number, node] : last_copies) out.former_nodes.push_back(node);
   }
-  const auto nodes = with_age_obstacles(found.nodes, out.program);
+  const auto nodes = with_version_obstacles(found.nodes, out.program);
   auto placed = place_copies(command, out.program.has_fixed_port(), nodes, last_copies, found.serving);
   if (!placed) return fail(placed.error());
   out.copies = *std::move(placed);
@@ -158,9 +160,10 @@ result<program_application> plan_application(config::deploy_program command, con
     return out.copies.contains(copy.first) && out.copies.at(copy.first) != copy.second;
   });
   const bool replaces_copies = !before.copies.empty() && (is_update || moves_copy);
-  // A rollout starts the servers that it adds, and only then withdraws and stops those that it removes.
+  // Start-first needs only new server ids, because a rollout starts the servers that it adds before it stops those that
+  // it removes.
   if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
-  return check_node_ages(out, found.nodes).map([&] { return out; });
+  return check_node_versions(out, found.nodes).map([&] { return out; });
 }
 
 result<copies_tally> count_copies(const operate::api_client& grid, const program_application& application) {

@@ -16,10 +16,11 @@ namespace muster::apps {
 struct grid_survey {
   std::vector<known_node> nodes{};
   std::optional<program_application> deployed{};
-  /// If the master lacks the application: the copies that nodes have kept. Their program is unknown.
+  /// The copies that nodes still have although the master has lost the application. Their program is unknown.
   program_application kept{};
-  std::set<int> serving{};  ///< the numbers of the deployed copies that pass, or sleep
-  /// For the parameter `if-tag`. Empty if a replica is too old for that.
+  std::set<int> serving{};  ///< the numbers of the copies that are healthy, or idle and on-demand
+  /// Identifies the deployed version. It is sent as `if-tag`, so that the update fails after a concurrent change. Empty
+  /// if a replica is too old for that.
   std::string tag{};
   catalog::update_strategy strategy{};
   bool stores_strategies{false};  ///< all replicas are new enough to store an update strategy

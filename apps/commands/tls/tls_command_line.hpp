@@ -24,7 +24,7 @@ struct make_certificate {
   bool forbids_programs{false};
   std::vector<std::string> hosts;
   std::string authority_folder;
-  std::string folder;  ///< if empty, the name
+  std::string folder;  ///< the output directory; defaults to `name`
   int days{1825};
   bool writes_json{};
 };
@@ -34,7 +34,7 @@ using tls_command = std::variant<show_text, make_authority, make_certificate>;
 /// Parses the arguments after `tls`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<tls_command> parse_tls(std::span<const std::string> arguments);
 
-/// Declares `muster tls` and its verbs. Reading one of them sets `parsed`.
+/// Declares `muster tls` and its verbs. Parsing a verb sets `parsed`.
 void declare_tls(verb_parser& tls, tls_command& parsed);
 
 }  // namespace muster::config

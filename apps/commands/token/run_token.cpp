@@ -8,8 +8,8 @@
 namespace muster::apps {
 namespace {
 
-/// A mistyped verb is taken as a token's name, so the command says what it has done. Each line begins with `#`, because
-/// a script may append standard error to the token file.
+/// Says on standard error what the command has done, because a mistyped verb is taken as a token's name. Each line
+/// begins with `#`, because a script may append standard error to the token file.
 void explain_new_token(const config::make_token& command) {
   fmt::print(stderr, "# Made a new token named '{}', with the right '{}'. {}\n", command.name, command.right,
              command.file.empty() ? "No grid knows it yet." : "Its hash is now in the file.");

@@ -14,9 +14,9 @@ class verb_parser;
 struct make_token {
   std::string name;
   std::string right{"read"};
-  std::string file;  ///< if empty, the line for the file is printed
+  std::string file;  ///< the token file to append to; if empty, the new entry is printed instead
   bool writes_json{};
-  std::string suggestion{};  ///< a question, if the name looks like a verb of `muster token`
+  std::string suggestion{};  ///< a "did you mean" hint, if the name resembles a verb of `muster token`
 };
 
 using token_command = std::variant<show_text, make_token>;
@@ -24,7 +24,7 @@ using token_command = std::variant<show_text, make_token>;
 /// Parses the arguments after `token`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<token_command> parse_token(std::span<const std::string> arguments);
 
-/// Declares `muster token` and its verbs. Reading `muster token NAME` sets `parsed`. The verbs are read by
+/// Declares `muster token` and its verbs. Parsing `muster token NAME` sets `parsed`. The verbs are parsed by
 /// `parse_operate_command_line`.
 void declare_token(verb_parser& verb, token_command& parsed);
 

@@ -39,7 +39,7 @@ void append_member(std::string& line, std::string_view name, std::uint64_t numbe
 result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor,
                                         std::string_view since) {
   constexpr std::size_t page_lines_max = 2000;
-  // Skipping is slow in files that have no index, and other requests wait meanwhile.
+  // Limit the time spent on skipping old events. That is slow in files without an index, and blocks other requests.
   const auto skip_deadline = os::now() + std::chrono::milliseconds{50};
   os::event_file_reader files{directory};
   if (cursor == "recent") {

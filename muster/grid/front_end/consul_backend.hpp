@@ -13,7 +13,7 @@ namespace muster::front_end {
 class consul_backend {
  public:
   struct freshness {
-    duration since_contact{};  ///< with the master, or for an agent with a replica
+    duration since_contact{};  ///< since the last contact with the master, or for an agent with a replica
     bool is_stale{false};      ///< an agent reaches no replica, or a replica is outdated
   };
 
@@ -28,20 +28,22 @@ class consul_backend {
   virtual void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) = 0;
   /// Returns true if `current` has the data for the query, and false if it soon will. Fails if the data is unavailable.
   [[nodiscard]] virtual result<bool> can_answer(const consul::query& asked) = 0;
-  /// Never null.
+  /// Returns the current snapshot of the services. It is never null.
   [[nodiscard]] virtual std::shared_ptr<const services::picture> current() = 0;
   [[nodiscard]] virtual freshness age() const = 0;
-  /// Answers 200 once `current` has all that the database has acknowledged before this call.
+  /// Serves a consistent read: answers 200 once `current` includes every change that was acknowledged before this call.
   virtual void confirm(const api::responder& done) = 0;
   /// Reads the files that define services again.
   virtual void reload(const api::responder& done) = 0;
-  /// Carries out a request of Muster's own interface that is for the master. `sender` is an administrator.
+  /// Carries out an `/api/v1/` request that only the master can answer. `sender` has already been admitted as an
+  /// administrator.
   virtual void administer(const api::credentials& sender, const std::string& user, api::request asked,
                           const api::responder& done) = 0;
-  /// The request may be lost, so the front end repeats it while a caller waits.
+  /// Requests the start of an on-demand service. The request may be lost, so the front end repeats it while a caller
+  /// waits.
   virtual void start_service(const services::wake_request& wanted) = 0;
 
-  /// Carries out `wanted`, which `asked` has been parsed into. Any thread may call it.
+  /// Applies the edit `wanted`. `asked` is the HTTP request that it was parsed from. Any thread may call it.
   virtual void edit(const api::credentials& sender, const std::string& user, api::request asked,
                     const catalog::service_edit& wanted, const api::responder& done) = 0;
 };

@@ -15,7 +15,7 @@ os::http_response to_http(const consul::query_table::answer& answer, const consu
   os::http_response out{answer.status, std::string{is_text ? plain_text_type : "application/json"}, /*body=*/{}};
   out.shared_body = answer.body;
   out.headers.reserve(3);
-  // ppconsul needs exactly this spelling.
+  // Keep the capitalisation of these headers, because the client library ppconsul compares it exactly.
   out.headers.emplace_back("X-Consul-Index", std::to_string(answer.index));
   out.headers.emplace_back("X-Consul-Knownleader", answer.knows_master ? "true" : "false");
   out.headers.emplace_back("X-Consul-Lastcontact", std::to_string(since_contact.count()));
@@ -61,7 +61,7 @@ void consul_front_end::serve(const std::shared_ptr<os::http_exchange>& exchange,
                                });
   }
   if (routed.edit_from) {
-    // From here on, an edit uses nothing that belongs to the strand.
+    // The callback may run on any thread, because it uses nothing that belongs to the strand.
     return exchange->read_body(
         [&backend = backend_, exchange, sender, user, edit_from = routed.edit_from](std::string body) {
           const auto wanted = edit_from(body);

@@ -21,9 +21,9 @@ class consul_front_end {
   [[nodiscard]] static api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange);
 
   void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
-  /// Call it when the backend's state has changed. Returns the deadline for the next call.
+  /// Retries the waiting reads. Call it when the backend's state has changed. Returns the deadline for the next call.
   [[nodiscard]] instant turn();
-  /// See `query_table`.
+  /// Makes blocking queries return at once; see `query_table::stop_blocking`.
   void stop_blocking() noexcept { queries_.stop_blocking(); }
 
  private:
@@ -36,14 +36,15 @@ class consul_front_end {
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
              const std::string& user, consul::routed_request routed);
   void read(const std::shared_ptr<os::http_exchange>& exchange, consul::query asked, instant arrival);
-  /// Starts the service if the read asks for that. Returns whether it is awake, and fails once the read's time is over.
+  /// Starts the on-demand service that the read is for. Returns true if the read can be answered, and false if it must
+  /// wait. Fails once the read's wait time has expired.
   [[nodiscard]] result<bool> wake_service(const consul::query& asked, instant arrival);
 
   consul_backend& backend_;
   const consul::identity self_;
   os::strand& strand_;
   consul::query_table queries_{self_};
-  std::vector<held_read> held_;             ///< the backend cannot answer these yet, or their service is starting
+  std::vector<held_read> held_;             ///< reads that wait for the backend's data, or for a service to start
   std::set<services::wake_request> woken_;  ///< the starts requested since `held_` was last retried
   std::shared_ptr<const services::picture> held_for_;  ///< the state with which `held_` was last retried
   instant retry_at_{};

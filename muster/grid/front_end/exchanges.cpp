@@ -9,7 +9,8 @@
 namespace muster::front_end {
 namespace {
 
-/// Whether the header `Host` names an address beyond loopback that does not lead straight to the agent.
+/// Whether the request seems to come through a proxy: its `Host` header is a non-loopback IP address and port at which
+/// this agent does not listen.
 bool names_a_proxy(std::string_view header, const api::admission_rules& rules) {
   if (header.starts_with("127.0.0.1:")) return false;  // the usual case needs no parser
   auto named = config::parse_host_port(header);

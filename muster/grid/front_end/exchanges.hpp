@@ -12,11 +12,11 @@ namespace muster::front_end {
 [[nodiscard]] result<api::credentials> sender_of(const os::http_request& request, const api::admission_rules& rules,
                                                  bool uses_tls);
 
-/// Answers in the form of `/api/v1/`.
+/// Returns a responder that answers in the JSON format of `/api/v1/`.
 [[nodiscard]] api::responder json_responder_of(const std::shared_ptr<os::http_exchange>& exchange);
 
 [[nodiscard]] bool is_for_consul(std::string_view target);
-/// Answers in the form of the interface that the request is for.
+/// Returns a responder that answers in Consul's format or in that of `/api/v1/`, depending on the request's path.
 [[nodiscard]] api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange);
 
 }  // namespace muster::front_end

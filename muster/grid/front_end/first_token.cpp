@@ -14,7 +14,8 @@ namespace muster::front_end {
 namespace {
 
 constexpr std::string_view first_token_name = "admin";
-/// Short, because a script calls its first command as soon as the replica serves.
+/// How often to check at startup whether the replica serves. It is short, because a script needs the token right after
+/// that.
 constexpr duration first_token_poll_at_start = std::chrono::milliseconds{5};
 constexpr duration first_token_retry_delay = std::chrono::milliseconds{250};
 
@@ -60,11 +61,11 @@ void first_token::attempt() {
     const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
     return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
   }
-  if (state->past.awaits_role) return attempt_in(first_token_retry_delay);  // an operator may promote it
+  if (state->past.awaits_role) return attempt_in(first_token_retry_delay);  // this replica may still become the master
   const auto& file = replica_.first_token_file;
   if (name_.empty() && !state->view.state.tokens().empty()) {
     if (!needs_first_token(*state, file)) return;
-    // The token in the file may have been revoked, or belong to another grid.
+    // Move the old file aside instead of reusing its token, which may have been revoked or may belong to another grid.
     std::error_code failure;
     auto kept_as = file + ".old";
     for (int number = 2; std::filesystem::exists(kept_as, failure); ++number) {

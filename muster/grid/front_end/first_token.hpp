@@ -13,7 +13,7 @@ namespace muster::front_end {
 
 inline constexpr std::size_t first_token_bytes_max = 512;
 
-/// The token in the text of a first token's file: one word of at least 32 ASCII characters.
+/// Parses the content of the first token's file, which must be one word of at least 32 ASCII characters.
 [[nodiscard]] std::optional<std::string> parse_first_token(std::string_view text);
 
 [[nodiscard]] result<std::string> read_or_create_token(const std::string& file);
@@ -31,7 +31,7 @@ class first_token {
   first_token(const api::backend& replica, os::strand& strand, event_log& log)
       : replica_{replica}, strand_{strand}, log_{log} {}
 
-  /// Does nothing if no file is configured. Any thread may call it.
+  /// Starts trying to store the first token, unless no file is configured. Any thread may call it.
   void start();
 
  private:
@@ -43,7 +43,7 @@ class first_token {
   os::strand& strand_;
   event_log& log_;
   const instant started_at_{strand_.now()};
-  std::string name_;  ///< of the token for a restored database, once that is known to need one
+  std::string name_;  ///< the name of the additional token, if a restored database needs one
   std::string logged_failure_;
 };
 

@@ -12,11 +12,12 @@ namespace muster::front_end {
 
 [[nodiscard]] api::principal principal_of(const catalog::access_token& token);
 
-/// For `gatekeeper::ports::find_token` in a process that has only a list of the tokens.
+/// Looks up the token's owner in `tokens`. It implements `gatekeeper::ports::find_token` for a process without the
+/// database.
 [[nodiscard]] std::optional<api::principal> owner_of_token(std::span<const catalog::access_token> tokens,
                                                            std::string_view token);
 
-/// Fills in the members of the backend that need entropy or the working directory.
+/// Completes the backend with a token generator, and with the absolute paths of the token file and the CA file.
 [[nodiscard]] api::backend with_token_support(api::backend replica);
 
 }  // namespace muster::front_end

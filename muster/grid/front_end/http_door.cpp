@@ -41,7 +41,7 @@ http_front_end::http_front_end(const std::function<api::backend(executor&)>& bac
     is_awake_ = false;
     if (const auto now = strand_.now(); now >= tokens_expire_) {
       tokens_expire_ = now + std::chrono::milliseconds{50};
-      tokens_.refresh();  // for the streams
+      tokens_.refresh();  // so that open streams notice a revoked token
     }
     strand_.wake_at(std::min(consul_.turn(), feed_.turn()));
   });
@@ -168,7 +168,8 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
     done(api::to_response({errc::permission_denied, "the master does not accept this login or token"}));
   };
   if (sender.is_root && api::needs_of(asked).admits_root) {
-    // Without certificates, any user could pose as a slave.
+    // Trust a slave's claim that the caller is root only if certificates prove roles. Otherwise any user could pose as
+    // a slave.
     if (replica_.settings.requires_roles) {
       return post([=] { answer(api::principal{"root@" + sender.replica, api::right::admin}); }, done);
     }
@@ -184,7 +185,8 @@ void http_front_end::take_forwarded(const api::credentials& sender, const api::r
 void http_front_end::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto sender = api::parse_authorization(exchange->request().header("authorization"));
   auto token_hash = sender ? os::hash_of_token(sender->secret) : "";
-  if (sender && sender->user && !owner_of(token_hash)) token_hash.clear();  // a verifier has accepted the login
+  // A password login has no token that could be revoked.
+  if (sender && sender->user && !owner_of(token_hash)) token_hash.clear();
   feed_.subscribe([this, exchange, token_hash](const api::live_feed::event_text& event) {
     return (token_hash.empty() || owner_of(token_hash)) && exchange->send_event(event);
   });
@@ -202,8 +204,8 @@ void http_front_end::verify(const api::authorization& login, bool is_local,
     return done(fail(errc::unavailable,
                      "this replica cannot check logins until it has finished starting; try again, or use a token"));
   }
-  // A verifier that accepts everybody counts only for local callers. Many grids have the null verifier, and an HTTP
-  // port that was opened only for metrics.
+  // Use a verifier that accepts every login only for local callers. Many grids use Ice's null verifier, and opening the
+  // HTTP port for metrics must not make everyone on the network an administrator.
   if (!verifier_->check || (verifier_->accepts_all && !is_local)) return done(false);
   verifier_->check(*login.user, login.secret, [&log = log_, done](const result<bool>& verdict) {
     if (verdict) return done(*verdict);

@@ -20,8 +20,8 @@ namespace muster::front_end {
 
 /// Checks administrators' logins.
 struct password_verifier {
-  /// Does not block. Calls `done` on any thread: with whether the login is accepted, or with an error if that is
-  /// unknown. If it is empty, no login is accepted.
+  /// Checks a login without blocking. Calls `done` on any thread with the verdict, or with an error if there is none.
+  /// If this function is unset, all logins are rejected.
   std::function<void(const std::string& user, const std::string& password, std::function<void(result<bool>)> done)>
       check{};
   bool accepts_all{false};
@@ -33,10 +33,10 @@ class http_front_end {
  public:
   http_front_end(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log);
 
-  /// Until this is called, only tokens are accepted.
+  /// Sets the verifier for passwords. Until this is called, only tokens are accepted.
   void set_verifier(password_verifier verifier);
   void take(const std::shared_ptr<os::http_exchange>& exchange);
-  /// Takes a request that has passed `api::screen` at an agent: the one in this process, or another.
+  /// Handles a request that has already passed `api::screen`, in this process or at a remote agent.
   void take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void take_from_tunnel(registry::agent_call call);
   /// Whether the request has this replica's `root_token`. Such a request is accepted even before the replica serves.
@@ -56,7 +56,7 @@ class http_front_end {
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
              const api::principal& user, std::string body);
   void open_stream(const std::shared_ptr<os::http_exchange>& exchange);
-  /// Looks in the file and in the database.
+  /// Looks up a token's owner in the database, and then in the token file.
   [[nodiscard]] std::optional<api::principal> owner_of(const std::string& token_hash) const;
   void verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done);
 

@@ -31,8 +31,8 @@ std::shared_ptr<const services::picture> replica_backend::current() {
 
 void replica_backend::confirm(const api::responder& done) {
   if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
-  // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of an
-  // older master, which knows no such request, is a confirmation too.
+  // An older master does not know this request and rejects it, but that still confirms this slave's data. A master
+  // answers only active slaves at all, and they have every acknowledged change.
   const bool refusal_confirms = !replica_.service.current()->check_master_runs(catalog::release_with::consistent_reads);
   to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done, refusal_confirms](const api::response& answer) {
     done(refusal_confirms && answer.status <= 403 ? api::response{} : answer);
@@ -97,11 +97,11 @@ void replica_backend::forward(const api::credentials& sender, const api::request
   const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
   to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
     strand_.cancel(patience);
-    // A master that cannot acknowledge changes still confirms renewals, unless they change the status. So its error is
-    // final.
+    // Pass on the error of a master that is reachable but not writable. Such a master still confirms plain renewals, so
+    // its error means that this renewal would change the check's status.
     const auto state = replica_.service.current();
-    const bool is_masters_word = state->phase == replication::phase::active && !state->is_writable();
-    answer.status < 500 || is_masters_word ? done(answer) : answer_alone();
+    const bool is_from_master = state->phase == replication::phase::active && !state->is_writable();
+    answer.status < 500 || is_from_master ? done(answer) : answer_alone();
   });
 }
 

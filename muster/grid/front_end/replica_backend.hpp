@@ -8,7 +8,7 @@
 
 namespace muster::front_end {
 
-/// A replica behind Consul's interface. Its edits go to the database, and so to the master.
+/// The `consul_backend` of a replica. Edits are stored in the database, so a slave forwards them to the master.
 class replica_backend final : public consul_backend {
  public:
   replica_backend(const api::backend& replica, os::strand& strand, api::gatekeeper& gatekeeper,
@@ -31,9 +31,10 @@ class replica_backend final : public consul_backend {
   void edit(const api::credentials& sender, const std::string& user, api::request asked,
             const catalog::service_edit& wanted, const api::responder& done) override;
 
-  /// On a master: an edit of a caller with the right to register, which a slave has passed on.
+  /// On the master: applies an edit that a slave has forwarded. The caller's right to register has already been
+  /// checked.
   void take_forwarded(const registry::requester& caller, const api::request& asked, const api::responder& done) const;
-  /// On a master: a slave asks whether it is still active under a current master, as it does for `?consistent`.
+  /// On the master: answers 200 once it has proved that it is still the master. `?consistent` reads rely on this.
   void confirm_as_master(const api::responder& done) const;
 
  private:

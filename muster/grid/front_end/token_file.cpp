@@ -25,7 +25,7 @@ result<void> append_token_line(const std::string& path, std::string line) {
   const auto size = ::lseek(file.get(), 0, SEEK_END);
   if (char last = 0; ::pread(file.get(), &last, 1, size - 1) == 1 && last != '\n') line.insert(0, 1, '\n');
   auto written = os::write_all(file.get(), bytes{line.begin(), line.end()}, path);
-  // Half a line would make all tokens invalid.
+  // Undo a partial write, because an incomplete line would invalidate all tokens in the file.
   if (!written && ::ftruncate(file.get(), size) != 0) written.error().message += "; remove its last line";
   return written ? os::sync_file(path) : written;
 }

@@ -12,11 +12,12 @@ namespace muster::front_end {
 
 [[nodiscard]] result<api::token_table> read_tokens(const std::string& path);
 
-/// Appends, so that the file keeps its owner and its mode. A hash is no secret, and the replica's user must read it.
+/// Adds a line to the token file. It appends in place, so that the file keeps its owner and mode. A new file is
+/// readable by all users, because hashes are not secret and the replica's user must read them.
 [[nodiscard]] result<void> append_token_line(const std::string& path, std::string line);
 
-/// The file of `Muster.Registry.Http.Tokens`, as it is now. While it cannot be read, no token is valid: the edit that
-/// broke it may have revoked one.
+/// Tracks the tokens in the file that `Muster.Registry.Http.Tokens` names. While it cannot be read, none of them is
+/// valid: the edit that broke it may have revoked one.
 class token_file {
  public:
   /// An empty path means that there are no tokens.
@@ -30,7 +31,7 @@ class token_file {
   const std::string path_;
   event_log& log_;
   std::array<std::int64_t, 4> stamp_{};
-  std::string failure_;  ///< of the last reading
+  std::string failure_;  ///< the error of the last read; empty after a success
   api::token_table tokens_;
 };
 

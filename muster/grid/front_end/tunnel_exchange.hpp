@@ -6,8 +6,8 @@
 
 namespace muster::front_end {
 
-/// Makes a request that an agent has passed on look like one of this replica's own HTTP server. The agent counts as a
-/// proxy, because nothing proves the address that it names.
+/// Wraps a request that an agent has forwarded, so that it looks like a request to this replica's own HTTP server. It
+/// is marked as proxied, because the client address that the agent reports cannot be verified.
 [[nodiscard]] std::shared_ptr<os::http_exchange> exchange_of(registry::agent_call call);
 
 }  // namespace muster::front_end

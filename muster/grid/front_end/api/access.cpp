@@ -60,7 +60,7 @@ result<void> check_host(std::string_view header, const host_rules& rules) {
     return !domain.empty() && (name.ends_with('.' + domain) || name.ends_with('.' + domain + '.'));
   };
   const bool is_address = name.starts_with('[') || has_only(name, "0123456789.");
-  // Containers know their machine by these names, and no web site can have them.
+  // Accept the names by which containers reach their host. No web site can own them.
   const bool is_container_host = name == "host.docker.internal" || name == "host.containers.internal";
   if (is_address || is_container_host || name.find('.') == name.npos || is_below("consul") || is_below(rules.domain) ||
       std::ranges::count(rules.names, name, in_lower_case) != 0) {
@@ -73,9 +73,10 @@ result<void> check_host(std::string_view header, const host_rules& rules) {
 
 result<void> check_origin(const browser_headers& headers, bool uses_tls) {
   const auto host = in_lower_case(headers.host);
-  // A proxy may add TLS.
+  // An `https` origin is accepted below even without TLS here, because a proxy may terminate TLS.
   auto origin = in_lower_case(headers.origin);
-  // A proxy may drop the port from `Host`. Then only the browser knows that the ports agree.
+  // A proxy may drop the port from `Host`. So ignore the origin's port if the browser says that the request is
+  // same-origin.
   if (const auto port_at = origin.rfind(host + ':'); headers.fetch_site == "same-origin" && port_at != origin.npos) {
     origin.erase(port_at + host.size());
   }

@@ -27,14 +27,15 @@ struct principal {
   api::right right{right::none};
 };
 
-/// By the SHA-256 of each token, in lower-case hexadecimal digits.
+/// Maps the SHA-256 hash of each token, in lower-case hexadecimal, to the token's owner.
 using token_table = std::map<std::string, principal, std::less<>>;
 
-/// Reads lines of `NAME RIGHT HASH`; `#` begins a comment. An error names the line, and quotes none of it.
+/// Reads lines of `NAME RIGHT HASH`; `#` begins a comment. An error gives the line number, but not the text, which may
+/// be secret.
 [[nodiscard]] result<token_table> parse_tokens(std::string_view text);
 
 struct authorization {
-  std::optional<std::string> user;  ///< of a login; a bearer token has none
+  std::optional<std::string> user;  ///< set for a Basic login, but not for a bearer token
   std::string secret;
 
   friend bool operator==(const authorization&, const authorization&) = default;
@@ -50,12 +51,13 @@ struct browser_headers {
   std::string_view fetch_site{};
 };
 
-/// Fails with `permission_denied` for a page of another origin.
+/// Protects against cross-site requests: fails with `permission_denied` if a web page of another origin sent the
+/// request.
 [[nodiscard]] result<void> check_origin(const browser_headers& headers, bool uses_tls);
 
 struct host_rules {
   std::vector<std::string> names{};
-  std::string domain{};         ///< of the DNS server, which always answers `consul` too
+  std::string domain{};         ///< the DNS server's domain; `consul` is always accepted too
   std::string_view property{};  ///< a string literal: the property that sets `names`
 };
 

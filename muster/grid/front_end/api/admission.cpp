@@ -26,10 +26,12 @@ result<credentials> screen(const admission_rules& rules, credentials sender, con
 
 verdict judge(const admission_rules& rules, const credentials& sender, right needed, const token_finder& find_token) {
   auto given = sender.authorization.empty() ? std::nullopt : parse_authorization(sender.authorization);
-  // Accept only a bearer token for a foreign host. After DNS rebinding, the browser may send a remembered login.
+  // Accept only a bearer token if the `Host` header is not one of ours. After DNS rebinding, the browser may send a
+  // remembered login.
   if (sender.foreign_host && (!given || given->user)) return refusal(*sender.foreign_host);
   const bool is_agent = rules.kind == front_end_kind::agent;
-  // Another process may have filled in `granted`, and no process can make a sender an administrator that way.
+  // Cap `granted` at the right to register. It may come from another process, which must not be able to make a sender
+  // an administrator.
   const auto granted = std::max(rules.anonymous, std::min(sender.granted, right::register_services));
   const bool ignores_credentials = sender.authorization.empty() || (is_agent && !sender.foreign_host);
   if (ignores_credentials && granted >= needed) return {principal{"anonymous", granted}};

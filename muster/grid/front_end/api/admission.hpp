@@ -14,10 +14,10 @@
 namespace muster::api {
 
 enum class front_end_kind : std::uint8_t {
-  /// Credentials that are given must be valid, and may be a login.
+  /// A replica accepts a login or a token. If credentials are given, they must be valid.
   replica,
-  /// As with Consul without ACLs, programs on the machine may register, and credentials are ignored where none are
-  /// needed.
+  /// An agent acts like Consul without ACLs: programs on its machine may register, and credentials are ignored where
+  /// none are needed.
   agent,
 };
 
@@ -27,23 +27,25 @@ struct admission_rules {
   host_rules hosts{};
   /// At an agent, the right of a local sender without credentials.
   right local{right::register_services};
-  std::vector<config::host_and_port> listeners{};  ///< an agent's, for HTTP and HTTPS
+  std::vector<config::host_and_port> listeners{};  ///< the addresses at which an agent serves HTTP and HTTPS
 };
 
-/// Refuses a page of another origin. Otherwise it fills in the sender's `granted` and `foreign_host`.
+/// Rejects a cross-origin request from a browser. Otherwise returns the sender with `granted` and `foreign_host` filled
+/// in.
 [[nodiscard]] result<credentials> screen(const admission_rules& rules, credentials sender,
                                          const browser_headers& headers, bool uses_tls);
 
-/// The error is the answer to send.
+/// The admitted caller, or the HTTP response that rejects the request.
 using admission = tl::expected<principal, response>;
 
 struct verdict {
   api::admission admission;
-  /// Set if the refusal's only reason is that these credentials are no known token. They may be a login, or a guess.
+  /// The credentials, if they were rejected only because they match no token. They may still be a valid password login.
   std::optional<authorization> unknown{};
 };
 
-/// Returns nothing for an unknown token. Fails while the tokens are not known.
+/// Looks up a token's owner. Returns nullopt for an unknown token, and fails if the list of tokens is not available
+/// yet.
 using token_finder = std::function<result<std::optional<principal>>(std::string_view token)>;
 
 [[nodiscard]] verdict judge(const admission_rules& rules, const credentials& sender, right needed,

@@ -16,7 +16,7 @@ struct carried_files {
   std::string main;
 };
 
-/// Resolves `.` and `..` in the text alone.
+/// Resolves `.` and `..` lexically, without using the file system.
 std::string normal_path(const std::string& path) {
   std::vector<std::string> parts;
   std::istringstream input{path};
@@ -30,7 +30,8 @@ std::string normal_path(const std::string& path) {
   return fmt::format("{}{}", path.starts_with('/') ? "/" : "", fmt::join(parts, "/"));
 }
 
-/// Returns false for an unknown member, or one of the wrong type.
+/// Reads one member of the JSON body into `files` or `options`. Returns false for an unknown member, or one of the
+/// wrong type.
 bool read_body_member(std::string_view key, const json::value& value, carried_files& files, xml::options& options) {
   if (key == "main" && value.is_string()) {
     files.main = std::string_view{value.get_string()};

@@ -71,7 +71,8 @@ void end_backup(const call& asked) {
   const auto detail = fmt::format("up to change {}{}", ended.mapped().last_change, is_stale ? ", stale" : "");
   auto& service = asked.replica.service;
   const registry::audit_record record{asked.caller, "save_backup", asked.replica.settings.replica_name, detail};
-  service.with_replica([&service, record](const auto&) { service.audit().add(record); });  // on its strand
+  // Runs on the replica's strand.
+  service.with_replica([&service, record](const auto&) { service.audit().add(record); });
   asked.answer(json::object{});
 }
 

@@ -10,24 +10,24 @@
 #include "muster/grid/front_end/api/routes.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 
-/// The handlers of the routes, and what they share. Internal to this folder.
+/// The handlers of the routes, and what they share. Internal to this directory.
 namespace muster::api {
 
 namespace json = boost::json;
 
 [[nodiscard]] std::string_view parameter_of(const parsed_target& target, std::string_view key,
                                             std::string_view otherwise);
-/// A missing parameter is false.
+/// Reads a boolean query parameter. A missing parameter is false.
 [[nodiscard]] result<bool> flag_of(const parsed_target& target, std::string_view key);
 
-/// One request. A handler answers it once, and copies it if that happens later.
+/// One API request with its context. A handler answers it exactly once, and must copy it to answer asynchronously.
 struct call {
   backend replica;
-  std::shared_ptr<const registry::published_state> state;  ///< at the request's arrival
+  std::shared_ptr<const registry::published_state> state;  ///< a snapshot from when the request arrived
   registry::requester caller{};
   right granted{right::read};
-  bool sees_secrets{false};  ///< properties, options, environments and logs
-  std::string name{};        ///< the segment at the route's `*`
+  bool sees_secrets{false};  ///< the caller may see properties, options, environments and logs
+  std::string name{};        ///< the path segment that matches the route's `*`
   parsed_target target{};
   std::string_view body{};  ///< valid until the handler returns
   responder done{};
@@ -42,13 +42,14 @@ struct call {
   [[nodiscard]] registry::admin_answer<void> then(void (*describe)(const call&)) const;
 };
 
-/// Like `to_response`, but reports `already_exists` as the released code `conflict`, with `already_bootstrapped`.
+/// Builds the response for a rejected bootstrap. For compatibility, `already_exists` is sent as the code `conflict`,
+/// with the reason `already_bootstrapped`.
 [[nodiscard]] response bootstrap_refusal(const error& cause);
 
-/// Bytes that are not UTF-8 are escaped.
+/// Converts text to a JSON string, and escapes bytes that are not valid UTF-8.
 [[nodiscard]] json::string text(std::string_view value);
 [[nodiscard]] json::value text_or_null(std::string_view value);
-/// All problems, or those of one subject.
+/// Returns all problems, or with a `subject_type` only the problems of the subject `asked.name`.
 [[nodiscard]] json::array problems_of(const call& asked, std::string_view subject_type = {});
 [[nodiscard]] json::array nodes_of(const call& asked);
 [[nodiscard]] json::array applications_of(const call& asked);
@@ -60,7 +61,7 @@ struct call {
 [[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
 [[nodiscard]] json::object summarise_service(const services::service& service);
 [[nodiscard]] json::array members_of(const call& asked);
-/// Calls `use` on the replica's strand.
+/// Builds the list of replicas, and passes it to `use` on the replica's strand.
 void with_replicas(const call& asked, std::function<void(json::array)> use);
 
 // grid_routes.cpp
@@ -98,7 +99,7 @@ void list_rollouts(const call& asked);
 void roll_restart(const call& asked);
 void resume_rollout(const call& asked);
 void undo_rollout(const call& asked);
-/// Null if the application has no unfinished update.
+/// Summarises the application's unfinished update. Returns null if it has none.
 [[nodiscard]] json::value summarise_rollout(const call& asked, const catalog::application& application);
 
 // version_routes.cpp
@@ -126,7 +127,8 @@ void describe_service(const call& asked);
 void list_prometheus_targets(const call& asked);
 // instance_routes.cpp
 void edit_instance(const call& asked);
-/// `target` is that of a route of `edit_instance`.
+/// Parses a request to register, deregister or maintain an instance. `target` must match one of `edit_instance`'s
+/// routes.
 [[nodiscard]] result<instance_request> instance_request_of(const std::string& name, const parsed_target& target);
 
 // cluster_routes.cpp

@@ -1,5 +1,5 @@
 // The routes through which `muster app` and `muster db diverged` read and send the catalog's own encodings, in Base64.
-// They read XML files on their own machine, and compare descriptors there.
+// Those commands read XML files on their own machine, and compare descriptors there.
 
 #include <algorithm>
 #include <atomic>
@@ -16,7 +16,7 @@
 namespace muster::api {
 namespace {
 
-/// The proxy that the change takes away, or null.
+/// Returns the proxy that the change replaces or removes, or an empty view if there is none.
 byte_view replaced_proxy(const catalog::change& wanted, const catalog::state& state) {
   const auto of_object = [&](catalog::identity_view id) {
     const auto* found = state.find_object(id);
@@ -49,7 +49,7 @@ std::string proxy_text(byte_view proxy) {
   return fmt::format("{}{}{}", to_text(view.identity), view.adapter_id.empty() ? "" : " @ ", view.adapter_id);
 }
 
-/// Each change passes the same checks as the request that first made it.
+/// Applies a change through the ordinary administration call for its kind, so that it passes the usual checks.
 void make_change(const call& asked, const catalog::change& wanted, registry::update_policy policy,
                  const registry::administration::done& done) {
   auto& admin = *asked.replica.administration;
@@ -98,7 +98,8 @@ void make_change(const call& asked, const catalog::change& wanted, registry::upd
           sync,
           [&](const catalog::update_application& one) { admin.update_application(caller, *one.update, policy, done); },
           [&](const catalog::remove_application& one) { admin.remove_application(caller, one.name, done); },
-          // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
+          // Skip the rollout's progress records. A successful rollout ends with a `sync_application`, which has its
+          // whole effect.
           [&](const catalog::set_rollout&) { done({}); }, [&](const catalog::record_rollout&) { done({}); },
           [&](const catalog::remove_rollout&) { done({}); }, change_services,
           [&](const catalog::put_token& one) { admin.add_token(caller, one.token, done); },
@@ -140,7 +141,7 @@ void apply_change(const call& asked) {
 void apply_changes(const call& asked) {
   const auto changes = read_batch_body(asked.body);
   if (!changes) return asked.refuse(changes.error());
-  // The first failure is the answer.
+  // Answer once: at the first failure, or when all changes have succeeded.
   const auto open_count = std::make_shared<std::atomic<std::ptrdiff_t>>(std::ssize(*changes));
   const auto count = [open_count,
                       done = std::make_shared<responder>(asked.done)](const registry::admin_result<void>& outcome) {

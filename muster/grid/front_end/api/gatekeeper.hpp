@@ -12,8 +12,8 @@
 
 namespace muster::api {
 
-/// Admits HTTP requests at a replica. In addition to `judge`, it has passwords verified, and throttles an address whose
-/// logins fail. Owned by one strand.
+/// Admits HTTP requests at a replica. It applies `judge`, sends passwords to the verifier, and throttles an address
+/// whose logins fail. Owned by one strand.
 class gatekeeper {
  public:
   using admission = api::admission;
@@ -23,15 +23,16 @@ class gatekeeper {
     executor& strand;
     event_log& log;
     token_finder find_token;
-    /// Asks the verifier for administrators. It answers once, on any thread.
+    /// Checks a login with the administrators' permissions verifier. Calls the callback once, on any thread.
     std::function<void(const authorization& login, bool is_local, std::function<void(result<bool>)>)> verify;
   };
 
   gatekeeper(admission_rules rules, ports dependencies) : rules_{std::move(rules)}, ports_{std::move(dependencies)} {}
 
-  /// Any thread may call this one.
+  /// Unlike the other functions, this may be called from any thread.
   [[nodiscard]] const admission_rules& rules() const noexcept { return rules_; }
-  /// Calls `done` on the strand, with a sender that has the `needed` right, or with a refusal.
+  /// Checks that the sender has the `needed` right. Calls `done` on the strand, with the admitted caller or a
+  /// rejection.
   void admit(const credentials& sender, right needed, admission_done done);
   /// Answers the logins that still wait for the verifier. Call it after the strand has stopped.
   void refuse_waiting();

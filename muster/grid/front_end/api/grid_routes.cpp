@@ -163,7 +163,8 @@ void list_events(const call& asked) {
     const auto target =
         fmt::format("/api/v1/events?replica={}&since={}&cursor={}", percent_encode(name),
                     percent_encode(asked.parameter("since")), percent_encode(asked.parameter("cursor")));
-    // This replica has already checked the caller's rights.
+    // Forward with the right to read and without credentials, because this replica has already checked the caller's
+    // rights.
     return asked.replica.pass_on({.granted = right::read}, {"GET", target}, asked.done);
   }
   const auto page = asked.replica.read_events(asked.parameter("cursor"), asked.parameter("since"));

@@ -10,15 +10,16 @@
 
 namespace muster::api {
 
-/// A request to one of the routes that edit a registered instance. A replica carries it out in the database, and an
-/// agent among its own instances.
+/// A request to one of the routes that edit a registered instance. A replica applies it to the database, and an agent
+/// to its own instances.
 struct instance_request {
   std::string id{};
   std::vector<catalog::service_edit> edits{};  ///< at least one
-  std::string_view outcome{};                  ///< a literal, for the answer
+  std::string_view outcome{};                  ///< a string literal for the answer, such as "registered"
 };
 
-/// Returns nothing if the request is for another route, or if its route would refuse its target.
+/// Parses a request that edits an instance. Returns nullopt if the request is for another route, or has a malformed
+/// path or an unknown parameter.
 [[nodiscard]] std::optional<result<instance_request>> read_instance_request(const request& asked);
 
 using instance_editor =

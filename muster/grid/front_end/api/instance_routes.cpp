@@ -10,7 +10,8 @@
 namespace muster::api {
 namespace {
 
-/// The request's name and parameters. An agent has these too, but no `call`.
+/// The instance's name and the query parameters of a request. This is separate from `call`, which an agent does not
+/// have.
 struct parameters {
   const std::string& name;
   const parsed_target& target;

@@ -17,13 +17,13 @@ live_feed::event_text make_event(std::string_view name, const json::object& cont
   return std::make_shared<const std::string>(fmt::format("event: {}\ndata: {}\n\n", name, serialize_json(content)));
 }
 
-/// Changes one collection of the picture, and records the differences.
+/// Edits one collection of the snapshot, such as "servers", and records the differences.
 class collection_editor {
  public:
   collection_editor(std::string_view name, json::object& picture, json::object& differences)
       : name_{name}, items_{picture.at(name).as_object()}, differences_{differences} {}
 
-  /// Null removes the item.
+  /// Adds or replaces the item with this key. A null `item` removes it.
   void set(std::string_view key, json::value item) {
     if (auto* members = item.if_object()) {
       for (const auto* drifting : {"age_s", "uptime_s"}) members->erase(drifting);
@@ -38,7 +38,7 @@ class collection_editor {
     }
   }
 
-  /// An item's key is the values of `key_members`, joined by slashes.
+  /// Replaces the whole collection. An item's key is the values of `key_members`, joined by slashes.
   void replace_all(json::array items, std::initializer_list<std::string_view> key_members) {
     std::set<std::string> stale;
     for (const auto& known : items_) stale.emplace(known.key());
@@ -114,7 +114,8 @@ json::object live_feed::take_differences(json::array replicas) {
     edit("problems").replace_all(problems_of(view), {"kind", "subject_type", "subject"});
   }
   const bool has_new_applications = !before->view.state.applications().is_same_as(stored.applications());
-  // The master's entry in `replicas` says which rollouts are running.
+  // Also refresh the applications if the replicas have changed, because the master's entry says which rollouts are
+  // running.
   if (has_new_applications || before->replicas != shown_->replicas || before->master_name != shown_->master_name) {
     edit("applications").replace_all(applications_of(view), {"name"});
   }

@@ -11,19 +11,19 @@
 
 namespace muster::api {
 
-/// The server-sent events of `/api/v1/stream`: a picture of the grid, and then its differences. Each event is encoded
-/// once for all subscribers, so none has secrets. Owned by one strand.
+/// The server-sent events of `/api/v1/stream`: a full snapshot of the grid (the "picture"), and then its changes. Each
+/// event is encoded once for all subscribers, so none has secrets. Owned by one strand.
 class live_feed {
  public:
   using event_text = std::shared_ptr<const std::string>;
-  /// Must not block. Returns false to end its subscription.
+  /// Sends an event to one client without blocking. Returns false to end the subscription.
   using subscriber = std::function<bool(const event_text&)>;
 
   explicit live_feed(backend replica) : replica_{std::move(replica)} {}
 
   void subscribe(subscriber send) { newcomers_.push_back(std::move(send)); }
 
-  /// Call it after each turn of the strand. Returns the deadline for the next call.
+  /// Starts a refresh if one is due. Call it after each turn of the strand. Returns the deadline for the next call.
   [[nodiscard]] instant turn();
 
  private:
@@ -34,12 +34,12 @@ class live_feed {
   backend replica_;
   executor& strand_{replica_.strand};
   std::vector<subscriber> subscribers_;
-  std::vector<subscriber> newcomers_;  ///< they get the picture with the next refresh
+  std::vector<subscriber> newcomers_;  ///< new subscribers, which get the full snapshot at the next refresh
   instant refresh_at_{};
   instant heartbeat_at_{};
   std::shared_ptr<const registry::published_state> shown_;
-  boost::json::object picture_;  ///< by collection, then by key
-  event_text picture_event_;     ///< null if it is outdated
+  boost::json::object picture_;  ///< the current snapshot, keyed by collection and then by item
+  event_text picture_event_;     ///< caches the encoded `picture_`; null after a change
 };
 
 }  // namespace muster::api

@@ -22,16 +22,17 @@ struct response {
   std::string body;      ///< on failure `{"error": SENTENCE, "code": CODE}`
 };
 
-/// The member `reason` of the error for a second bootstrap. Its `code` is `conflict`, as for any other obstacle.
+/// The value of `reason` in the error for an already bootstrapped grid. The error's `code` cannot show that, because
+/// other rejected bootstraps have `conflict` too.
 inline constexpr const char* already_bootstrapped = "already_bootstrapped";
 
-/// The limit of `/api/v1/changes/batch`.
+/// The maximum number of changes in one request to `/api/v1/changes/batch`.
 inline constexpr std::size_t batch_changes_max = 500;
 
-/// Called once, on any thread.
+/// Receives the response to a request. It is called once, on any thread.
 using responder = std::function<void(response)>;
 
-/// Without a `status`, it follows from the error's code.
+/// Converts an error to a JSON response. If `status` is 0, the HTTP status is derived from the error's code.
 [[nodiscard]] response to_response(const error& cause, unsigned status = 0);
 
 /// What an HTTP request says about its sender.
@@ -40,11 +41,11 @@ struct credentials {
   std::string address{};        ///< without the port
   bool is_local{false};         ///< from loopback, and not through a proxy
   bool is_proxied{false};
-  right granted{right::none};      ///< by the agent that took the request; it counts only without `authorization`
+  right granted{right::none};      ///< the right that the receiving agent grants; used only without `authorization`
   std::string replica{};           ///< the slave that took the request, if the sender runs on its machine
   bool is_on_this_machine{false};  ///< from loopback or another address of this machine, and not through a proxy
-  /// Why the header `Host` is refused, if it is. The sender then needs a bearer token, and has no right but that
-  /// token's.
+  /// Set if the `Host` header is not an accepted name for this server. The request is then rejected with this error,
+  /// unless it has a bearer token.
   std::optional<error> foreign_host{};
   bool is_root{false};  ///< the sender has presented the `front_end::root_token` of `replica`
 };

@@ -23,7 +23,7 @@ constexpr decltype(route::parameters) sync_parameters{"restart", "wait",       "
 
 namespace release_with = catalog::release_with;
 
-/// A request with one of these parameters may need a later master than its route does.
+/// Parameters that are newer than their routes, each with the first release whose master understands it.
 constexpr auto later_parameters = std::to_array<std::pair<const char*, catalog::release>>({
     {"grpc", release_with::grpc_checks},
     {"stable", release_with::stable_time},
@@ -48,7 +48,7 @@ constexpr route_needs or_root(route_needs needs) {
   return needs;
 }
 
-/// Every route that reads takes `at=master`. A slave then passes the request on.
+/// Every read route accepts the parameter `at=master`, which makes a slave forward the request to the master.
 constexpr std::string_view place_parameter = "at";
 
 void list_routes(const call& asked);
@@ -56,7 +56,7 @@ void refuse_stream(const call& asked) {
   asked.refuse({errc::invalid_argument, "/api/v1/stream is available only over HTTP"});
 }
 
-/// docs/reference/openapi.yaml describes them.
+/// All routes of the API. docs/reference/openapi.yaml describes them.
 constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1", for_readers, list_routes},
     {"GET", "/api/v1/caller", or_root(for_readers), get_caller},
@@ -178,7 +178,8 @@ std::vector<const route*> routes_at(const parsed_target& target) {
   return out;
 }
 
-/// Fails with `unsupported` if the path takes only other methods.
+/// Finds the request's route, and checks its parameter names. Fails with `unsupported` if the path takes only other
+/// methods.
 result<const route*> find_route(std::string_view method, const parsed_target& target) {
   std::vector<std::string_view> other_methods;
   for (const auto* row : routes_at(target)) {

@@ -19,7 +19,7 @@ struct event_page {
   std::vector<std::string> lines;
   std::string cursor;  ///< where the next page begins
   bool is_at_end{false};
-  bool has_gap{false};  ///< events before these were deleted unread
+  bool has_gap{false};  ///< events between the cursor and this page have been deleted
 };
 
 struct new_token {
@@ -38,10 +38,11 @@ struct open_backup {
 struct backend {
   const config::registry_settings& settings;
   registry::service& service;
-  executor& strand;  ///< the front end's, on which the routes run
+  executor& strand;  ///< the front end's strand, on which the routes run
   std::shared_ptr<registry::administration> administration;
   std::function<std::int64_t()> wall_clock_ms;
-  /// An empty cursor means the oldest event, and `recent` about the last thousand.
+  /// Reads a page of the event log. An empty cursor starts at the oldest event, and `recent` about a thousand events
+  /// from the end.
   std::function<result<event_page>(std::string_view cursor, std::string_view since)> read_events;
   const metrics::registry_metrics& metrics;
   std::function<void()> on_backup_saved{[] {}};
@@ -57,8 +58,8 @@ struct backend {
 enum class route_kind : std::uint8_t {
   local,       ///< any replica answers
   change,      ///< only the master answers
-  promotion,   ///< the master answers, or without one the replica that the request names
-  disruption,  ///< the master answers if possible, because it knows what else is being stopped; or else any replica
+  promotion,   ///< the master answers; if there is none, the replica named in the request does
+  disruption,  ///< stops servers; the master answers if possible, because it knows what else is being stopped
   stream,      ///< the front end subscribes to a `live_feed`
 };
 
@@ -74,7 +75,8 @@ struct route_needs {
   return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied, .replica = sender.replica};
 }
 
-/// Returns the defaults for a request without a route. `handle` then reports the error.
+/// Returns what the request's route needs. For an unknown route it returns the defaults, and `handle` reports the
+/// error.
 [[nodiscard]] route_needs needs_of(const request& asked, std::string_view own_replica = {});
 
 /// The replica that a promotion or a read of the event log names. Empty for other requests.
@@ -88,8 +90,7 @@ struct route_needs {
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done);
 
-/// Adds the path of the first token to an answer, if the sender is on this machine and has sent no
-/// token.
+/// Adds the path of the first token's file to an answer, if the sender is on this machine and has sent no token.
 [[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
 [[nodiscard]] response with_token_file(response answer, const std::string& file, const credentials& sender);
 

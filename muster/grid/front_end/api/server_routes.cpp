@@ -19,7 +19,8 @@ void answer_summary(const call& asked) {
   asked.answer(summarise_server(asked, server->entry));
 }
 
-/// The servers that match any `id`, or all. A pattern that matches none is probably a typo, and so an error.
+/// Returns the servers that match any `id` parameter, or all servers if there is none. A pattern without a match is an
+/// error, because it is probably a typo.
 result<server_selection> select_by_id(const call& asked) {
   const auto& stored = asked.state->view.state;
   server_selection selected;
@@ -38,7 +39,7 @@ result<server_selection> select_by_id(const call& asked) {
   };
   auto [next, end] = asked.target.parameters.equal_range("id");
   if (next == end) add_matches("*");
-  constexpr int patterns_max = 32;  // each is tried on all servers
+  constexpr int patterns_max = 32;  // limits the cost: each pattern is matched against all servers
   for (int patterns = 0; next != end; ++next) {
     if (stored.find_server(next->second) == nullptr && ++patterns > patterns_max) {
       return fail(errc::invalid_argument, "at most {} patterns are allowed", patterns_max);
@@ -48,7 +49,8 @@ result<server_selection> select_by_id(const call& asked) {
   return selected;
 }
 
-/// The servers of the replica group. If it has none, those of the deployed service with that name.
+/// Returns the servers of the replica group `name`. If there are none, returns the servers of the deployed service
+/// `name`.
 std::set<std::string_view> members_of_group(const registry::published_state& state, const std::string& name) {
   std::set<std::string_view> members;
   if (const auto* group = state.view.state.find_replica_group(name)) {

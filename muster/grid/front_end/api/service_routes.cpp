@@ -128,7 +128,8 @@ response list_stale_services(const services::view& known, std::string_view targe
   if (!parsed) return to_response(parsed.error());
   const auto tags = parsed->values_of("tag");
   auto out = summarise_services(known, tags);
-  // In a large grid, an agent knows the instances of only some services.
+  // Add the services that the agent knows only by name and tags. In a large grid, it has the instances of only some
+  // services.
   for (const auto& entry : known.outlines) {
     const auto& outline = entry.value;
     const auto is_offered = [&](const std::string& tag) {

@@ -27,7 +27,7 @@ using muster::to_time_text;
          target.find("stable=") != std::string_view::npos || target.find("wait=true") != std::string_view::npos;
 }
 
-/// How long a withdrawn member of a group keeps running before its restart, unless the caller says otherwise.
+/// The default time for which a server keeps running between its withdrawal from discovery and its restart.
 inline constexpr std::string_view restart_delay_default = "1s";
 /// Fails with `invalid_argument` unless the text is a time of up to a day, with a unit.
 [[nodiscard]] result<duration> parse_delay(std::string_view text);

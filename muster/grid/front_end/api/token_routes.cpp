@@ -14,7 +14,7 @@ bool is_on_this_machine(const registry::requester& caller) {
   return address && address->is_loopback() && !caller.is_proxied;
 }
 
-/// A proxy in Ice's syntax, with the endpoints of all replicas that serve.
+/// Returns the grid's locator as an Ice proxy string, with the endpoints of all replicas that are serving.
 std::string locator_text_of(const registry::published_state& state) {
   const auto& locator = state.view.builtins->locator();
   if (locator.is_null()) return {};

@@ -33,7 +33,8 @@ struct rollback {
   descriptor::contents expanded{descriptor::expand_application(wanted)};
 
   [[nodiscard]] std::vector<std::string> deleted_data() const {
-    // Each copy stays, or has a successor under its other id.
+    // A rollback of a `muster run` program does not count as deleting data: each copy stays, or is replaced under its
+    // alternate id (`web-1b` for `web-1`).
     if (descriptor::has_copies(stored->info->descriptor) && descriptor::has_copies(wanted)) return {};
     return descriptor::deleted_data(*stored->owned, expanded);
   }
@@ -104,7 +105,7 @@ void roll_back(const call& asked) {
     return asked.refuse({errc::conflict, fmt::format("rolling back to version {} deletes the data of {}; add --force",
                                                      planned->version, registry::join_truncated(lost, ", "))});
   }
-  // The parameters apply to this rollback only, so the application keeps its strategy.
+  // Keep the application's stored update strategy, because `delay` and `stable` apply only to this rollback.
   const auto& strategy = policy->strategy.emplace(catalog::strategy_of(*planned->stored));
   if (!asked.target.parameters.contains("delay")) policy->rolling_delay = strategy.delay;
   if (!asked.target.parameters.contains("stable")) policy->stable_time = strategy.stable_time;

@@ -13,10 +13,11 @@
 namespace muster::consul {
 namespace {
 
-/// Clients choose their requests by the version, so it is that of the Consul with which the tests compare.
+/// The Consul version that Muster reports. Clients choose their requests by it, so it is the version that the tests
+/// compare Muster with.
 constexpr std::string_view claimed_version = "1.7.3";
 
-/// The replica's port for Ice clients, as in `status/peers`. Other machines have none.
+/// Returns the Ice client port of the replica `name`, as `status/peers` shows it, or 0 if that machine runs no replica.
 std::uint16_t port_of_member(const reading& in, const std::string& name) {
   const auto* replicas = in.state.services.find("consul");
   if (replicas == nullptr) return 0;
@@ -38,7 +39,8 @@ json::object member_json(const reading& in, const catalog::host& host) {
                           {"id", host.id},
                           {"vsn", "2"},
                           {"build", fmt::format("{}:muster", claimed_version)}};
-  // Typed clients need the versions of Consul's gossip, which mean nothing here.
+  // The `Protocol*` and `Delegate*` fields are versions of Consul's gossip. They mean nothing here, but clients with a
+  // fixed schema require them.
   return {{"Name", in.wanted.wants_servers ? host.name + '.' + in.self.datacenter : host.name},
           {"Addr", host.address},
           {"Port", port_of_member(in, host.name)},
@@ -52,7 +54,7 @@ json::object member_json(const reading& in, const catalog::host& host) {
           {"DelegateCur", 4}};
 }
 
-/// What `consul info` prints. All values are texts.
+/// Builds the statistics that `consul info` prints. All values are strings.
 json::object statistics_json(const reading& in, const catalog::host& host) {
   auto checks = host.checks.size();
   for (const auto& stored : in.state.local.instances) checks += stored.value.content->checks.size();
@@ -76,7 +78,7 @@ result<written> no_such_instance(const reading& in) {
   return fail(errc::not_found, "no instance is registered with the id '{}'", in.wanted.name);
 }
 
-/// The health of instances, with the checks of their node.
+/// Builds an answer of `/v1/agent/health/service/`: the health of local instances, including their node's checks.
 class local_health {
  public:
   explicit local_health(const reading& in) : in_{in} {}
@@ -94,7 +96,7 @@ class local_health {
     return {{"AggregatedStatus", status_of(all)}, {"Service", service_json(record)}, {"Checks", std::move(checks)}};
   }
 
-  /// The status of the answer tells the worst health, for load balancers that read nothing else.
+  /// Returns the answer. Its HTTP status reflects the worst health, for load balancers that do not read the body.
   [[nodiscard]] written finish(const json::value& content) const {
     const auto status = status_of(worst_);
     const unsigned code = status == "passing" ? 200 : status == "warning" ? 429 : 503;
@@ -111,7 +113,7 @@ class local_health {
   }
 
   const reading& in_;
-  std::vector<catalog::service_check> worst_;  ///< of each instance
+  std::vector<catalog::service_check> worst_;  ///< the worst check of each instance
 };
 
 }  // namespace

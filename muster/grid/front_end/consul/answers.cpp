@@ -48,7 +48,7 @@ instance_list of_service(const reading& in, bool wants_passing = false) {
   return out;
 }
 
-/// An empty `node` means all.
+/// Returns the instances on `node`, or on all nodes if it is empty.
 instance_list of_node(const reading& in, std::string_view node = {}) {
   instance_list out;
   for (const auto* service : in.state.services.sorted()) {
@@ -61,7 +61,7 @@ instance_list of_node(const reading& in, std::string_view node = {}) {
   return out;
 }
 
-/// By name. An empty `node` means all.
+/// Returns the host named `node`, or all hosts if it is empty. The result is keyed by name.
 std::map<std::string_view, node_ref> hosts_of(const reading& in, std::string_view node = {}) {
   std::map<std::string_view, node_ref> out;
   for (const auto& entry : in.state.services.hosts) {
@@ -76,7 +76,7 @@ std::map<std::string_view, node_ref> hosts_of(const reading& in, std::string_vie
 void add_instance_checks(const services::instance& one, json::array& out) {
   for (const auto& check : one.record->checks) out.emplace_back(check_json(one.host_name(), one.record.get(), check));
   if (!one.record->checks.empty() || (one.host && one.server.empty())) return;
-  // The port is in the notes so that a watcher of checks sees an instance move.
+  // Put the port in the notes, so that a client that watches only checks notices when the port changes.
   const catalog::check_definition own{"muster:" + one.id(), fmt::format("Muster: {}", to_string(one.source)),
                                       fmt::format("port {}", one.port()), catalog::check_kind::external};
   out.emplace_back(check_json(one.host_name(), one.record.get(), {own, {one.verdict.status, one.verdict.reason}}));

@@ -2,8 +2,8 @@
 
 #include "muster/grid/front_end/consul/query.hpp"
 
-/// The JSON of the reads, each named after its path. Every host counts as a node, and so does the address of each
-/// instance that has no host.
+/// These functions build the JSON answers of Consul's read routes, and are named after their paths. Every host counts
+/// as a node, and so does the address of each instance that has no host.
 namespace muster::consul {
 
 // agent_answers.cpp
@@ -28,9 +28,9 @@ namespace muster::consul {
 [[nodiscard]] result<written> health_state(const reading& in);
 [[nodiscard]] result<written> status_leader(const reading& in);
 [[nodiscard]] result<written> status_peers(const reading& in);
-/// There is no mesh and no peer, so they have no instances.
+/// Answers a query for mesh or peered instances with an empty list, because Muster has neither.
 [[nodiscard]] result<written> no_instances(const reading& in);
-/// There is no key-value store, so no key exists.
+/// Answers a read of a key with 404, because Muster has no key-value store.
 [[nodiscard]] result<written> missing_key(const reading& in);
 
 }  // namespace muster::consul

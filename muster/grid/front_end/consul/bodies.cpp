@@ -12,12 +12,13 @@
 namespace muster::consul {
 namespace {
 
-/// Only a file may define a script check, so that the right to register does not allow running commands.
+/// Where a definition comes from. Only a file may define a script check, so that the right to register does not allow
+/// running commands.
 enum class sender : std::uint8_t { request, file };
 
 constexpr std::int64_t script_timeout_ms_default = 30'000;
 
-/// Muster has only Consul's default namespace and partition.
+/// Accepts `Namespace` and `Partition` only if they are omitted or "default", because Muster has no others.
 void ignore_default_tenancy(field_reader& in) {
   for (const char* name : {"Namespace", "Partition"})
     in.require(in.text(name, "default") == "default", name, "'default'");
@@ -75,7 +76,8 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
   check.at_agent.command = read_command(in, from);
   const bool is_script = !check.at_agent.command.empty();
   check.at_agent.has_tls_over_tcp = in.flag("TCPUseTLS") && !port.empty();
-  // Only Consul's servers would use `Token`. `Shell` and `H2PingUseTLS` belong to kinds of checks that Muster rejects.
+  // Ignore fields that do not matter here. Only Consul's servers would use `Token`. `Shell` and `H2PingUseTLS` belong
+  // to kinds of checks that Muster rejects.
   in.ignore({"Token", "OutputMaxSize", "Shell", "H2PingUseTLS"});
   ignore_default_tenancy(in);
   in.refuse_unread("; a check has a TTL, HTTP, TCP, GRPC or Args");
@@ -98,7 +100,7 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
 
 void read_checks(field_reader& in, catalog::registration& record, sender from, result<void>& outcome) {
   const auto given = in.objects("Check", "Checks");
-  if (outcome) outcome = check_limits(record.instance);  // each check copies the id and the name
+  if (outcome) outcome = check_limits(record.instance);  // check sizes first, because each check copies the id and name
   for (std::size_t i = 0; i < given.size() && outcome; ++i) {
     field_reader fields{*given[i], "a check", outcome};
     fields.ignore({"ServiceID"});
@@ -111,7 +113,7 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
   const auto& list = in.take("Ports");
   if (is_blank(list) || !in.require(list.is_array(), "Ports", "a list")) return;
   named_ports ports;
-  std::set<std::string> labels;  // DNS ignores case
+  std::set<std::string> labels;  // the names in lower case, because DNS ignores case
   std::vector<std::uint16_t> defaults;
   for (const auto& item : list.get_array()) {
     field_reader fields{item, "each of Ports", outcome};
@@ -124,14 +126,14 @@ void read_ports(field_reader& in, service_instance& instance, result<void>& outc
     fields.refuse_unread();
   }
   if (!in.require(defaults.size() == 1, "exactly one of Ports", "the Default")) return;
-  // An answer has both fields, and a client may send it back.
+  // Allow `Port` together with `Ports` if they agree, because answers have both fields and a client may send one back.
   in.require(instance.port == 0 || instance.port == defaults.front(), "Port",
              "omitted, or equal to the default port in Ports");
   instance.port = defaults.front();
   set_ports(instance, ports);
 }
 
-/// Reads all but the checks. `name_field` has the service's name.
+/// Reads a service instance, except for its checks. `name_field` is the JSON field that holds the service's name.
 catalog::registration read_instance(field_reader& in, std::string_view name_field, result<void>& outcome) {
   if ((!is_blank(in.take("Kind")) || !is_blank(in.take("Connect")) || !is_blank(in.take("Proxy"))) && outcome) {
     outcome = fail(errc::unsupported, "Muster has no service mesh, so a service has no Kind, Connect or Proxy");
@@ -141,7 +143,7 @@ catalog::registration read_instance(field_reader& in, std::string_view name_fiel
     address = address.substr(1, address.size() - 2);
   }
   ignore_default_tenancy(in);
-  in.ignore({"Locality"});  // only a mesh routes by it
+  in.ignore({"Locality"});  // only a service mesh would use it
   record.instance.id = in.text("ID", record.instance.name);
   in.read("Port", record.instance.port);
   in.read("Tags", record.instance.tags);
@@ -176,7 +178,7 @@ catalog::put_check read_separate_check(const json::value& object, sender from, r
   return edit;
 }
 
-/// Muster runs no check of the catalog, so its definition is ignored.
+/// Reads a check of `/v1/catalog/register`. Muster never runs such a check, so its `Definition` is ignored.
 catalog::put_check read_catalog_check(const json::value& object, result<void>& outcome) {
   field_reader in{object, "a check", outcome};
   catalog::put_check edit{in.text("ServiceID")};
@@ -190,7 +192,7 @@ catalog::put_check read_catalog_check(const json::value& object, result<void>& o
   return edit;
 }
 
-/// Parses the body, and lets `read` take it apart.
+/// Parses the body as JSON, and returns what `read` extracts from it, or the first error.
 template <typename Read>
 auto read_body(std::string_view body, const Read& read) {
   result<void> outcome;

@@ -16,11 +16,12 @@ inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 [[nodiscard]] result<catalog::registration> read_service_body(std::string_view body);
 [[nodiscard]] result<catalog::put_check> read_check_body(std::string_view body);
 [[nodiscard]] result<catalog::report_check> read_update_body(std::string_view check_id, std::string_view body);
-/// These two fail with `check_datacenter`'s error if the body names another datacenter.
+/// Parse the bodies of `/v1/catalog/register` and `deregister`. Both fail with the error of `check_datacenter` if the
+/// body names another datacenter.
 [[nodiscard]] result<catalog::register_external> read_catalog_body(std::string_view body, std::string_view datacenter);
 [[nodiscard]] result<catalog::deregister_external> read_catalog_removal(std::string_view body,
                                                                         std::string_view datacenter);
-/// These two read a part of a file. Only they accept a check that runs a script.
+/// Parse a service or a check from a definition file. Unlike a request's body, a file may define script checks.
 [[nodiscard]] result<catalog::registration> read_service_object(const boost::json::value& object);
 [[nodiscard]] result<catalog::put_check> read_check_object(const boost::json::value& object);
 

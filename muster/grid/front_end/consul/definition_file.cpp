@@ -11,7 +11,8 @@
 namespace muster::consul {
 namespace {
 
-/// The names in the reference of Consul's configuration. Any other name may be a misspelt `service`, and is refused.
+/// The top-level settings in Consul's configuration reference, which Muster ignores. An unknown name is rejected,
+/// because it may be a misspelt `service`.
 constexpr std::string_view agent_settings =
     " acl acl_agent_master_token acl_agent_token acl_datacenter acl_default_policy acl_down_policy"
     " acl_enable_key_list_policy acl_enforce_version_8 acl_master_token acl_replication_token acl_token acl_ttl"
@@ -66,7 +67,8 @@ json::value in_plain_form(const json::value& block, bool may_have_lists) {
       }
       if (value.is_null()) continue;
       auto& all = out[key].is_array() ? out[key].get_array() : out[key].emplace_array();
-      auto position = is_single ? 0 : std::ssize(all);  // the ids of checks follow this order
+      // `check` goes before `checks`, because default ids depend on the order.
+      auto position = is_single ? 0 : std::ssize(all);
       for (const auto& one : value.is_array() ? value.get_array() : json::array(1, value)) {
         all.insert(all.begin() + position++, in_plain_form(one, /*may_have_lists=*/true));
       }
@@ -86,7 +88,7 @@ json::value in_plain_form(const json::value& block, bool may_have_lists) {
   return json::value(std::move(out));
 }
 
-/// Null if the value is no object, or lacks the field.
+/// Finds a field, ignoring case and underscores. Returns null if `block` is not an object, or lacks the field.
 json::value* field_in(json::value& block, std::string_view name) {
   if (!block.is_object()) return nullptr;
   for (auto& member : block.get_object()) {
@@ -104,7 +106,8 @@ std::vector<json::value*> items_in(json::value& block, std::string_view name) {
 }
 
 result<catalog::service_edit> read_defined_service(json::value& service) {
-  // `sidecar_service {}` asks for a proxy although it is empty.
+  // An empty `sidecar_service {}` still requests a mesh proxy. Make the field non-empty, so that it is rejected and not
+  // ignored.
   if (auto* mesh = field_in(service, "connect"); mesh != nullptr && field_in(*mesh, "sidecar_service") != nullptr) {
     *mesh = true;
   }
@@ -121,7 +124,7 @@ result<catalog::service_edit> read_defined_check(json::value& check) {
 }  // namespace
 
 result<definition_file> read_definition_file(std::string_view text, file_syntax syntax) {
-  // HCL accepts JSON too.
+  // An HCL file may also contain plain JSON.
   const bool is_json = syntax == file_syntax::json || trim(text, " \t\r\n").starts_with('{');
   const auto parsed = is_json ? parse_json_file(text) : parse_hcl(text);
   if (!parsed) return fail(parsed.error());

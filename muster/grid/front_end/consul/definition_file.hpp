@@ -13,10 +13,10 @@ enum class file_syntax : std::uint8_t { json, hcl };
 
 struct definition_file {
   std::vector<catalog::service_edit> edits{};
-  std::vector<std::string> ignored_settings{};  ///< of Consul's agent
+  std::vector<std::string> ignored_settings{};  ///< settings in the file that configure Consul's own agent
 };
 
-/// Reads a file of Consul's folder, which defines services and checks. Any input is safe.
+/// Reads a Consul configuration file that defines services and checks. Any input is safe.
 [[nodiscard]] result<definition_file> read_definition_file(std::string_view text, file_syntax syntax);
 
 }  // namespace muster::consul

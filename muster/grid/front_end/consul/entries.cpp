@@ -52,7 +52,7 @@ json::object node_json(const reading& in, const node_ref& node, std::string_view
           {"TaggedAddresses", has_tagged ? json::value_from(host->tagged_addresses)
                                          : json::value(json::object{{"lan", address}, {"wan", address}})},
           {meta_key, host != nullptr ? json::value_from(host->meta) : json::value(json::object())},
-          // Typed clients need these two. Muster has no index for a node.
+          // Clients with a fixed schema require these two fields. They are 0, because Muster keeps no index per node.
           {"CreateIndex", 0},
           {"ModifyIndex", 0}};
 }

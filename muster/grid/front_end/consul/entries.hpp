@@ -6,7 +6,7 @@
 #include "muster/grid/front_end/consul/query.hpp"
 #include "muster/grid/services/nearness.hpp"
 
-/// The parts of which Consul's answers are made. Internal to this folder.
+/// The parts of which Consul's answers are made. Internal to this directory.
 namespace muster::consul {
 
 namespace json = boost::json;
@@ -20,10 +20,10 @@ class item_writer {
   item_writer(std::string_view brackets, const reading& in)
       : filter_{in.filter}, origin_{in.origin}, text_{brackets.substr(0, 1)}, end_{brackets.back()} {}
 
-  /// Whether the filter matches. If it does not suit the item, `finish` fails.
+  /// Whether the item matches the query's filter. If the filter cannot be applied to it, `finish` returns that error.
   [[nodiscard]] bool admits(const json::value& item);
   void add(const json::value& item);
-  /// For a list that is sorted by `sort_by_distance`.
+  /// Adds an item that is on `node`, and records whether it is among the nearest. Add the items in order of distance.
   void add_at(const node_ref& node, const json::value& item);
   void add(std::string_view key, const json::value& item);
   void add_unfiltered(std::string_view key, const json::value& item);
@@ -41,7 +41,7 @@ class item_writer {
   result<void> outcome_;
 };
 
-/// A host, or an address that has instances without one.
+/// What Consul calls a node: a known host, or the bare address of instances that have no host.
 struct node_ref {
   const catalog::host* host{nullptr};
   std::string_view address{};
@@ -53,9 +53,9 @@ struct node_ref {
 
 [[nodiscard]] json::object node_json(const reading& in, const node_ref& node, std::string_view meta_key = "Meta");
 [[nodiscard]] json::object service_json(const catalog::registration& record);
-/// Also adds `CreateIndex` and `ModifyIndex`.
+/// Returns the registration's JSON, extended by the instance's `CreateIndex` and `ModifyIndex`.
 [[nodiscard]] json::object service_json(const services::instance& one);
-/// `owner` is null for a check of the node.
+/// Returns a check in Consul's format. `owner` is its instance, or null for a check of the node.
 [[nodiscard]] json::object check_json(std::string_view node, const catalog::registration* owner,
                                       const catalog::service_check& check);
 

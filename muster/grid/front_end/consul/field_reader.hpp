@@ -10,16 +10,16 @@
 #include <vector>
 #include "muster/grid/front_end/consul/bodies.hpp"
 
-/// Reads the JSON that Consul's clients send. Internal to this folder.
+/// Reads the JSON that Consul's clients send. Internal to this directory.
 namespace muster::consul {
 
 namespace json = boost::json;
 
 /// Whether the value is equivalent to a missing field: null, zero, false or empty.
 [[nodiscard]] bool is_blank(const json::value& value);
-/// Names of fields match in any case, and with or without underscores.
+/// Normalises a field's name for comparison, so that case and underscores do not matter.
 [[nodiscard]] std::string field_key(std::string_view name);
-/// An error goes to `outcome`.
+/// Parses a request's body as JSON. On failure, it stores the error in `outcome`.
 [[nodiscard]] json::value parse_body(std::string_view body, result<void>& outcome);
 
 /// Reads the fields of one JSON object. The first error goes to `outcome`, so a caller can read all and check once.
@@ -30,7 +30,7 @@ class field_reader {
     for (const auto& member : object.get_object()) unread_[field_key(member.key())] = &member;
   }
 
-  /// Null if the field is missing.
+  /// Returns the field's value and marks it as read. A missing field yields JSON null.
   const json::value& take(std::string_view name) {
     static const json::value missing;
     const auto found = unread_.extract(field_key(name));

@@ -14,7 +14,7 @@ namespace {
 /// Users choose the keys of these maps, so a missing key is not an error.
 constexpr auto map_fields =
     std::to_array<std::string_view>({"Meta", "NodeMeta", "ServiceMeta", "TaggedAddresses", "ServiceTaggedAddresses"});
-/// Consul knows these fields and what is below them, but leaves them out of an answer unless they are set.
+/// Fields that Consul omits from an answer unless they are set. A filter may still name them, or fields inside them.
 constexpr auto omitted_fields =
     std::to_array<std::string_view>({"Kind", "ServiceKind", "Connect", "ServiceConnect", "Proxy", "ServiceProxy",
                                      "Namespace", "Partition", "PeerName", "Ports", "ServicePorts"});
@@ -24,7 +24,7 @@ class field_tester {
  public:
   explicit field_tester(const filter_test& test) : test_{test} {}
 
-  /// `value` is what the first `depth` steps of the selector have reached.
+  /// Follows the rest of the selector from `value`, and applies the test. `depth` steps have already been followed.
   [[nodiscard]] result<bool> holds_below(const boost::json::value& value, std::size_t depth) const {
     if (value.is_null()) return holds_for_absent();
     if (depth == test_.path.size()) {
@@ -61,7 +61,7 @@ class field_tester {
     return (test_.asks == operation::is_empty || test_.asks == operation::is_nil) != test_.is_negated;
   }
 
-  /// The field's type is not known here, so it equals the zero value of each type.
+  /// Applies the test to an omitted field. Its type is unknown here, so it counts as equal to "", 0 and false.
   [[nodiscard]] bool holds_for_zero() const {
     if (test_.asks == operation::is_nil) return holds_for_absent();
     const bool holds = test_.asks == operation::equals ? test_.value.text.empty() || test_.value.truth == false
@@ -69,7 +69,7 @@ class field_tester {
     return holds != test_.is_negated;
   }
 
-  /// Ignores the negation.
+  /// Applies the test's operation to the field. The caller applies `is_negated`.
   [[nodiscard]] result<bool> holds_for(const boost::json::value& field) const {
     switch (test_.asks) {
       case operation::equals: return equals(field);
@@ -127,11 +127,11 @@ class field_tester {
 
 /// The variables that the enclosing `any` and `all` bind, as a linked list from the innermost one outwards.
 struct filter_scope {
-  std::string_view name;  ///< empty for the outermost, which has the entry
+  std::string_view name;  ///< empty for the outermost scope, whose `value` is the whole entry
   const boost::json::value& value;
   const filter_scope* outer{nullptr};
 
-  /// The value at which the path starts, and how many of its steps that takes.
+  /// Returns the value from which to follow `path`, and the number of steps consumed: 1 for a loop variable, or else 0.
   [[nodiscard]] std::pair<const boost::json::value*, std::size_t> start_of(const std::vector<std::string>& path) const {
     if (outer == nullptr) return {&value, 0};
     return name == path.front() ? std::pair{&value, std::size_t{1}} : outer->start_of(path);
@@ -158,7 +158,7 @@ result<bool> evaluate_loop(const filter_expression& loop, const filter_scope& sc
   for (std::size_t number = 0; number < size; ++number) {
     const auto key = list != nullptr ? boost::json::value(number) : boost::json::value(map->begin()[number].key());
     const auto& value = list != nullptr ? (*list)[number] : map->begin()[number].value();
-    // A single name stands for a list's value, or for a map's key.
+    // With only one loop variable, it is bound to the value for a list, and to the key for a map.
     const filter_scope with_key{loop.names.front(), key, &scope};
     const filter_scope with_value{loop.names.back(), value, &with_key};
     auto holds =
@@ -175,7 +175,7 @@ result<bool> evaluate_filter(const filter_expression& expression, const filter_s
     const auto [start, depth] = scope.start_of(expression.test.path);
     return field_tester{expression.test}.holds_below(*start, depth);
   }
-  // All operands are evaluated, so that a mistake in one is reported whatever the others give.
+  // Do not short-circuit, so that an invalid operand is reported regardless of the other operands' results.
   std::size_t count = 0;
   for (const auto& operand : expression.operands) {
     auto holds = evaluate_filter(operand, scope);

@@ -27,14 +27,14 @@ struct filter_expression;
 class filter {
  public:
   static constexpr std::size_t text_bytes_max = 8192;
-  static constexpr std::size_t nesting_max = 32;   ///< of parentheses and `not`
+  static constexpr std::size_t nesting_max = 32;   ///< the maximum depth of parentheses and `not`
   static constexpr std::size_t patterns_max = 16;  ///< uses of `matches`
 
-  /// The empty text matches everything. Fails with `invalid_argument`. Any input is safe.
+  /// Parses a filter. The empty text matches everything. Fails with `invalid_argument`. Any input is safe.
   [[nodiscard]] static result<filter> parse(std::string_view text);
 
-  /// Fails with `invalid_argument` if `entry` lacks a field that the expression names, or if a test does not suit the
-  /// field's type. The time is at most quadratic in the size of `entry`.
+  /// Tests one entry. Fails with `invalid_argument` if `entry` lacks a field that the expression names, or if a test
+  /// does not suit the field's type. The time is at most quadratic in the size of `entry`.
   [[nodiscard]] result<bool> matches(const boost::json::value& entry) const;
 
  private:

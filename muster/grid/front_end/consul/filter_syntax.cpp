@@ -37,7 +37,7 @@ filter_literal make_literal(std::string text) {
   return out;
 }
 
-/// Returns false if `code` is no Unicode scalar value.
+/// Appends `code` as UTF-8. Returns false if it is not a Unicode scalar value.
 bool append_code_point(std::string& out, std::uint32_t code) {
   if (code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF)) return false;
   const unsigned trailing = unsigned{code >= 0x80} + unsigned{code >= 0x800} + unsigned{code >= 0x10000};
@@ -47,7 +47,8 @@ bool append_code_point(std::string& out, std::uint32_t code) {
   return true;
 }
 
-/// Moves one of Go's escapes from `rest`, which begins after the backslash, to `out`. Returns false if there is none.
+/// Consumes one Go escape sequence from `rest`, which begins after the backslash, and appends its value to `out`.
+/// Returns false if the sequence is invalid.
 bool take_escape(std::string_view& rest, std::string& out) {
   constexpr std::string_view letters = "abfnrtv\\\"";
   constexpr std::string_view meanings = "\a\b\f\n\r\t\v\\\"";
@@ -71,7 +72,7 @@ bool take_escape(std::string_view& rest, std::string& out) {
   return *code <= 0xFF;
 }
 
-/// Splits a JSON pointer (RFC 6901). The path is empty if `text` is none.
+/// Splits a JSON pointer (RFC 6901). Returns an empty path if `text` is not a pointer.
 std::vector<std::string> path_of_pointer(std::string_view text) {
   std::vector<std::string> path;
   if (!text.starts_with('/')) return path;
@@ -89,7 +90,7 @@ std::vector<std::string> path_of_pointer(std::string_view text) {
   return path;
 }
 
-/// Reads an expression by recursive descent. It is used once.
+/// Reads an expression by recursive descent. Each instance parses one text.
 class filter_parser {
  public:
   explicit filter_parser(std::string_view text) : size_{text.size()}, rest_{text} {}
@@ -105,14 +106,14 @@ class filter_parser {
   using kind = filter_expression::kind;
   using operation = filter_test::operation;
 
-  /// Only the operator that follows tells whether the first operand of a test is a selector or a value.
+  /// An operand, read both as a value and as a selector. Only the operator that follows decides which it is.
   struct operand {
     std::string text{};
     std::vector<std::string> path{};  ///< empty if it cannot be a selector
     std::size_t position{0};
   };
 
-  /// Reads operands that `or` joins, or those that `and` joins.
+  /// Reads a sequence of operands that are joined by `or` (for `any_of`) or by `and` (for `all_of`).
   result<filter_expression> read_chain(kind form, std::size_t depth) {
     filter_expression out{form};
     do {
@@ -141,7 +142,8 @@ class filter_parser {
       return inner;
     }
     if (const auto before = rest_; take_word("any") || take_word("all")) {
-      // Otherwise the word is a value, as in `all in Tags`.
+      // This is a loop only if a selector and `as` follow. Otherwise backtrack, because the word is a value, as in `all
+      // in Tags`.
       auto selector = read_operand("a selector");
       if (selector && take_word("as")) {
         return read_loop(trim(before, " \t\r\n").starts_with("any") ? kind::for_any : kind::for_all, *selector, depth);
@@ -153,7 +155,7 @@ class filter_parser {
     return filter_expression{.form = kind::test, .test = *std::move(test)};
   }
 
-  /// Reads what follows `as`.
+  /// Reads the rest of an `any` or `all` loop after `as`: the variables, and the body in braces.
   result<filter_expression> read_loop(kind form, const operand& selector, std::size_t depth) {
     if (selector.path.empty()) return expected("a selector", selector.position);
     // A nested loop must run over a part of the outer element. Otherwise the time would grow exponentially with depth.
@@ -214,7 +216,8 @@ class filter_parser {
     if (++pattern_count_ > filter::patterns_max) {
       return fail(errc::invalid_argument, "the filter uses 'matches' more than {} times", filter::patterns_max);
     }
-    constexpr std::int64_t pattern_bytes_max = std::int64_t{256} << 10U;  // a blocking query holds them while it waits
+    // Small, because each waiting query holds its patterns.
+    constexpr std::int64_t pattern_bytes_max = std::int64_t{256} << 10U;
     re2::RE2::Options options{re2::RE2::Quiet};
     options.set_max_mem(pattern_bytes_max);
     options.set_never_capture(true);
@@ -296,7 +299,7 @@ class filter_parser {
   }
   void skip_spaces() { rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size())); }
 
-  /// Counts bytes from 1.
+  /// The current byte position for error messages, counted from 1.
   [[nodiscard]] std::size_t position() const { return size_ - rest_.size() + 1; }
   [[nodiscard]] tl::unexpected<error> expected(std::string_view wanted, std::optional<std::size_t> at = {}) const {
     return fail(errc::invalid_argument, "the filter needs {} at position {}", wanted, at.value_or(position()));
@@ -305,7 +308,7 @@ class filter_parser {
   std::size_t size_;
   std::string_view rest_;
   std::size_t pattern_count_{0};
-  std::string element_name_;  ///< of the innermost `any` or `all`
+  std::string element_name_;  ///< the element variable of the innermost `any` or `all`
 };
 
 }  // namespace

@@ -28,7 +28,8 @@ struct filter_test {
 
   std::vector<std::string> path{};
   operation asks{};
-  /// Unlike a `not` before the test, this applies to each element of a list through which `path` passes.
+  /// Set for `!=`, `not in` and the like. Unlike a `not` before the test, this negation applies to each element of a
+  /// list through which `path` passes.
   bool is_negated{false};
   filter_literal value{};
   std::shared_ptr<const re2::RE2> pattern{};
@@ -44,7 +45,7 @@ struct filter_expression {
   std::vector<std::string> names{};
 };
 
-/// Fails with `invalid_argument`, also beyond the limits of `filter`.
+/// Parses a filter into its tree. Fails with `invalid_argument` for bad syntax, or if a limit of `filter` is exceeded.
 [[nodiscard]] result<filter_expression> parse_filter_expression(std::string_view text);
 
 }  // namespace muster::consul

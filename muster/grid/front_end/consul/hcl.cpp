@@ -23,7 +23,7 @@ std::optional<std::uint32_t> number_in(std::string_view digits, int base) {
   return failure == std::errc{} && end == digits.end() ? std::optional{out} : std::nullopt;
 }
 
-/// Reads a file by recursive descent. It is used once.
+/// Reads a file by recursive descent. Each instance parses one text.
 class hcl_parser {
  public:
   /// With `knows_braces`, the text from `${` to the matching `}` is literal, including quotes and backslashes.
@@ -113,7 +113,7 @@ class hcl_parser {
     return std::string{word};
   }
 
-  /// The opening quote has been taken.
+  /// Reads a quoted string, whose opening quote has already been consumed.
   result<std::string> read_string() {
     std::string out;
     for (std::size_t open_braces = 0; open_braces != 0 || !rest_.starts_with('"');) {
@@ -135,7 +135,7 @@ class hcl_parser {
 
   [[nodiscard]] bool follows_dollar() const { return text_.substr(0, text_.size() - rest_.size()).ends_with('$'); }
 
-  /// The escapes are those of Go and of JSON.
+  /// Reads one Go or JSON escape sequence into `out`. Returns false if it is invalid.
   bool read_escape(std::string& out) {
     constexpr std::string_view letters = R"(abfnrtv\"/)";
     constexpr std::string_view meanings = "\a\b\f\n\r\t\v\\\"/";
@@ -167,7 +167,8 @@ class hcl_parser {
     return code;
   }
 
-  /// `<<` has been taken. After `<<-`, the lines lose the indentation of the closing word.
+  /// Reads a here document, whose `<<` has already been consumed. With `<<-`, the indentation of the closing word is
+  /// removed from each line.
   result<std::string> read_here_document() {
     auto end_word = trim(read_line(), " \t\r");
     const bool is_indented = end_word.starts_with('-');
@@ -205,7 +206,7 @@ class hcl_parser {
     return true;
   }
 
-  /// Skips spaces and comments.
+  /// Skips spaces and comments, and returns whether the text ends there.
   bool is_at_end() {
     for (;;) {
       rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size()));
@@ -237,7 +238,7 @@ class hcl_parser {
 result<json::value> parse_hcl(std::string_view text) {
   auto parsed = hcl_parser{text, /*knows_braces=*/true}.read_items(/*depth=*/0);
   if (parsed) return parsed;
-  // Consul refuses a `${` that is not closed, but such a file has always loaded here.
+  // Retry with `${` as plain text. Consul rejects an unclosed `${`, but released versions of Muster accept it.
   auto plain = hcl_parser{text, /*knows_braces=*/false}.read_items(/*depth=*/0);
   return plain ? plain : parsed;
 }

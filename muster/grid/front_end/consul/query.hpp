@@ -24,14 +24,14 @@ inline constexpr std::string_view own_node = "_agent";
 
 /// What a read asks for.
 struct selection {
-  std::string name{};  ///< the rest of the path
+  std::string name{};  ///< the name at the end of the path, such as a service's
   std::vector<std::string> tags{};
   bool wants_passing{false};
   std::vector<std::string> node_meta{};  ///< each `KEY:VALUE`
   std::string filter_text{};
   bool wants_text{false};
   bool wants_servers{false};
-  std::string near{};  ///< a node, or `own_node`
+  std::string near{};  ///< sort by distance from this node; may be `own_node`
 
   friend auto operator<=>(const selection&, const selection&) = default;
 };
@@ -42,14 +42,14 @@ struct reading {
   const identity& self;
   const selection& wanted;
   const std::optional<consul::filter>& filter;
-  std::optional<config::machine_position> origin{};  ///< of `wanted.near`
+  std::optional<config::machine_position> origin{};  ///< the position of the node `wanted.near`
 };
 
 struct written {
   std::string body{};
   unsigned status{200};
   std::pair<std::string, std::string> header{};  ///< an extra header, unless its name is empty
-  /// The end offsets in `body` of the first items of a list, which are all equally near.
+  /// For a list that is sorted by distance: the offset in `body` at which each of the nearest items ends.
   std::vector<std::size_t> nearest_ends{};
 };
 
@@ -57,21 +57,21 @@ struct written {
 /// block on an index. A `constant` answer never changes.
 enum class index_scope : std::uint8_t { none, constant, service, catalog, all };
 
-/// What an agent must have from a replica to answer.
+/// How much data an agent needs from a replica in order to answer a query.
 enum class extent : std::uint8_t { own, outlines, service, members, everything };
 
 struct query {
-  std::string_view route{};  ///< a literal
+  std::string_view route{};  ///< the route's path, as a string literal
   result<written> (*write)(const reading&){nullptr};
   index_scope scope{};
   consul::extent extent{};
   selection wanted{};
-  std::optional<consul::filter> filter{};  ///< of `wanted.filter_text`
+  std::optional<consul::filter> filter{};  ///< parsed from `wanted.filter_text`
   std::uint64_t known_index{0};
-  std::string known_hash{};  ///< from the `written::header` of an earlier answer; it counts instead of the index
+  std::string known_hash{};  ///< the content hash of an earlier answer; if set, it is used instead of `known_index`
   duration wait{};
   bool needs_master{false};
-  bool wakes{false};  ///< the answer waits up to `wait` for a sleeping service to start
+  bool wakes{false};  ///< start an idle on-demand service, and wait up to `wait` for it
 };
 
 }  // namespace muster::consul

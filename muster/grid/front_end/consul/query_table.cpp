@@ -9,11 +9,11 @@
 namespace muster::consul {
 namespace {
 
-constexpr std::size_t kept_bytes_max = std::size_t{96} << 20U;
-constexpr std::size_t kept_count_max = 16'384;
-constexpr duration kept_time_max = std::chrono::minutes{1};
+constexpr std::size_t cache_bytes_max = std::size_t{96} << 20U;
+constexpr std::size_t cache_count_max = 16'384;
+constexpr duration cache_time_max = std::chrono::minutes{1};
 constexpr duration sweep_interval = std::chrono::seconds{2};
-constexpr duration rest_per_byte = std::chrono::nanoseconds{100};
+constexpr duration throttle_per_byte = std::chrono::nanoseconds{100};
 
 }  // namespace
 
@@ -21,12 +21,12 @@ bool query_table::handle_query(query asked, caller from, const state_pointer& st
   follow(state, now);
   const bool is_wide = asked.scope > index_scope::service;
   const bool is_current = is_known(asked);
-  const bool rests = is_wide && asked.known_index != 0 && now < wide_rest_ends_;
-  if (!blocks_ || !(is_current || rests)) {
+  const bool is_throttled = is_wide && asked.known_index != 0 && now < throttled_until_;
+  if (!blocks_ || !(is_current || is_throttled)) {
     from.respond(answer_to(asked));
     return false;
   }
-  has_wide_news_ |= !is_current;
+  has_pending_change_ |= !is_current;
   const waiter_id id{now + asked.wait, ++last_number_};
   auto service = asked.scope == index_scope::service ? in_lower_case(asked.wanted.name) : "";
   by_service_[service].insert(id);
@@ -36,7 +36,7 @@ bool query_table::handle_query(query asked, caller from, const state_pointer& st
 
 instant query_table::handle_turn(const state_pointer& state, instant now) {
   follow(state, now);
-  if (now >= wide_rest_ends_ && std::exchange(has_wide_news_, false)) wake(/*service=*/{});
+  if (now >= throttled_until_ && std::exchange(has_pending_change_, false)) wake(/*service=*/{});
   while (!waiters_.empty() && (!blocks_ || waiters_.begin()->first.first <= now)) {
     const auto overdue = take(waiters_.begin()->first);
     overdue.from.respond(answer_to(overdue.asked));
@@ -48,18 +48,19 @@ instant query_table::handle_turn(const state_pointer& state, instant now) {
     }
   }
   if (waiters_.empty()) return instant_never;
-  return std::min({waiters_.begin()->first.first, sweep_at_, has_wide_news_ ? wide_rest_ends_ : instant_never});
+  return std::min({waiters_.begin()->first.first, sweep_at_, has_pending_change_ ? throttled_until_ : instant_never});
 }
 
 void query_table::follow(const state_pointer& state, instant now) {
   now_ = now;
   const auto previous = std::exchange(state_, state);
-  // Drop the cached answers below `agent/`. They also list excluded instances, which change no index.
+  // Drop the cached answers of the `agent/` routes if the local instances have changed. The index is not enough,
+  // because those answers also list instances that are excluded from the view.
   if (!previous->local.instances.is_same_as(state->local.instances)) {
-    kept_.erase(kept_.lower_bound({"agent/", {}}), kept_.lower_bound({"agent0", {}}));
+    cache_.erase(cache_.lower_bound({"agent/", {}}), cache_.lower_bound({"agent0", {}}));
   }
   if (waiters_.empty() || previous->services.index == state->services.index) return;
-  has_wide_news_ = true;
+  has_pending_change_ = true;
   observation::for_each_changed(previous->services.by_name, state->services.by_name,
                                 [this](std::string_view name, const auto*) { this->wake(std::string{name}); });
 }
@@ -107,32 +108,32 @@ result<query_table::answer> query_table::answer_to(const query& asked) {
   if (asked.needs_master && !knows_master) {
     return fail(errc::not_master, "this replica reaches no master, so its answer may be stale");
   }
-  if (kept_bytes_ > kept_bytes_max || kept_.size() > kept_count_max || now_ >= kept_until_) {
-    kept_.clear();
-    kept_bytes_ = 0;
-    kept_until_ = now_ + kept_time_max;
+  if (cache_bytes_ > cache_bytes_max || cache_.size() > cache_count_max || now_ >= cache_expires_at_) {
+    cache_.clear();
+    cache_bytes_ = 0;
+    cache_expires_at_ = now_ + cache_time_max;
   }
-  auto& kept = kept_[{asked.route, asked.wanted}];
-  if (kept.index == 0) {
-    kept_bytes_ += asked.wanted.name.size() + asked.wanted.filter_text.size() + 3 * asked.wanted.near.size();
+  auto& cached = cache_[{asked.route, asked.wanted}];
+  if (cached.index == 0) {
+    cache_bytes_ += asked.wanted.name.size() + asked.wanted.filter_text.size() + 3 * asked.wanted.near.size();
     for (const auto* list : {&asked.wanted.tags, &asked.wanted.node_meta}) {
-      for (const auto& item : *list) kept_bytes_ += sizeof(std::string) + item.size();
+      for (const auto& item : *list) cache_bytes_ += sizeof(std::string) + item.size();
     }
   }
   const auto origin = origin_of(asked.wanted.near);
   if (const auto index = index_of(asked);
-      kept.index != index || kept.origin != origin || asked.scope == index_scope::none) {
+      cached.index != index || cached.origin != origin || asked.scope == index_scope::none) {
     auto fresh = asked.write({*state_, self_, asked.wanted, asked.filter, origin});
     if (!fresh) return fail(fresh.error());
     auto& text = fresh->body;
     const bool is_for_wide_watcher = asked.scope > index_scope::service && asked.known_index != 0;
-    if (is_for_wide_watcher) wide_rest_ends_ = std::max(wide_rest_ends_, now_ + rest_per_byte * std::ssize(text));
+    if (is_for_wide_watcher) throttled_until_ = std::max(throttled_until_, now_ + throttle_per_byte * std::ssize(text));
     const auto seed = random_.below(std::max<std::size_t>(fresh->nearest_ends.size(), 1));
-    kept_bytes_ -= kept.body.size_bytes();
-    kept = {{std::move(text), std::move(fresh->nearest_ends), seed}, index, fresh->status, fresh->header, origin};
-    kept_bytes_ += kept.body.size_bytes();
+    cache_bytes_ -= cached.body.size_bytes();
+    cached = {{std::move(text), std::move(fresh->nearest_ends), seed}, index, fresh->status, fresh->header, origin};
+    cache_bytes_ += cached.body.size_bytes();
   }
-  return answer{kept.body.next(), kept.index, kept.status, knows_master, kept.header};
+  return answer{cached.body.next(), cached.index, cached.status, knows_master, cached.header};
 }
 
 }  // namespace muster::consul

@@ -34,22 +34,23 @@ class query_table {
 
   explicit query_table(const identity& self) : self_{self} {}
 
-  /// Returns whether the caller waits.
+  /// Answers the query now, or holds it as a blocking query. Returns true if it is held.
   bool handle_query(query asked, caller from, const state_pointer& state, instant now);
-  /// Call it when the services have changed. Returns the deadline for the next call.
+  /// Answers the held queries that have new data or have timed out. Call it when the services have changed. Returns the
+  /// deadline for the next call.
   [[nodiscard]] instant handle_turn(const state_pointer& state, instant now);
-  /// From the next turn on, no caller waits.
+  /// Disables blocking: the next `handle_turn` answers all held queries, and new queries are answered at once.
   void stop_blocking() noexcept { blocks_ = false; }
 
  private:
-  using waiter_id = std::pair<instant, std::uint64_t>;  ///< begins with the deadline
+  using waiter_id = std::pair<instant, std::uint64_t>;  ///< the deadline and a sequence number
   struct waiter {
     query asked;
     caller from;
-    std::string service;  ///< in lower case; empty unless the query is for one
+    std::string service;  ///< in lower case; empty unless the query is for a single service
   };
 
-  struct kept_answer {
+  struct cached_answer {
     rotating_body body;
     std::uint64_t index{0};
     unsigned status{200};
@@ -62,7 +63,7 @@ class query_table {
   waiter take(waiter_id id);
   [[nodiscard]] std::uint64_t index_of(const query& asked) const;
   [[nodiscard]] std::optional<config::machine_position> origin_of(const std::string& near) const;
-  /// Whether the caller has the answer already.
+  /// Whether the query's index or hash shows that the caller already has the current answer.
   [[nodiscard]] bool is_known(const query& asked);
   [[nodiscard]] result<answer> answer_to(const query& asked);
 
@@ -77,11 +78,11 @@ class query_table {
   instant sweep_at_{};
   /// Watchers of all services are throttled in proportion to the size of their answers, so that they cannot occupy the
   /// whole thread.
-  instant wide_rest_ends_{};
-  bool has_wide_news_{false};
-  std::map<std::pair<std::string_view, selection>, kept_answer> kept_;
-  std::size_t kept_bytes_{0};
-  instant kept_until_{};
+  instant throttled_until_{};
+  bool has_pending_change_{false};
+  std::map<std::pair<std::string_view, selection>, cached_answer> cache_;
+  std::size_t cache_bytes_{0};
+  instant cache_expires_at_{};
 };
 
 }  // namespace muster::consul

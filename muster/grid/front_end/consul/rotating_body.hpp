@@ -12,7 +12,7 @@ namespace muster::consul {
 class rotating_body {
  public:
   rotating_body() = default;
-  /// See `written::nearest_ends`. `seed` chooses the initial rotation.
+  /// `nearest_ends` marks the items that rotate; see `written::nearest_ends`. `seed` chooses the initial rotation.
   rotating_body(std::string text, std::vector<std::size_t> nearest_ends, std::size_t seed);
 
   [[nodiscard]] std::shared_ptr<const std::string> next();

@@ -22,13 +22,13 @@ using edit_result = result<catalog::service_edit>;
 struct arguments {
   api::parsed_target target;
   std::string name{};
-  std::string datacenter{};  ///< this grid's
+  std::string datacenter{};  ///< the name of this grid's datacenter
 
   [[nodiscard]] std::string_view value(std::string_view key) const {
     const auto found = target.parameters.find(key);
     return found != target.parameters.end() ? found->second : std::string_view{};
   }
-  /// A parameter without a value is true.
+  /// Reads a boolean parameter. One without a value, as in `?passing`, is true.
   [[nodiscard]] result<bool> flag(std::string_view key) const {
     const auto text = in_lower_case(value(key));
     if (!target.parameters.contains(key) || text == "false" || text == "f" || text == "0") return false;
@@ -92,7 +92,7 @@ constexpr std::string_view reload_path = "agent/reload";
 constexpr std::string_view force_leave_path = "agent/force-leave/";
 constexpr std::string_view key_path = "kv/";
 
-/// The first match counts.
+/// The Consul routes that Muster serves. The first row that matches is used.
 constexpr auto route_rows = std::to_array<route_row>({
     {"agent/service/register", {"replace-existing-checks"}, register_service},
     {"agent/service/deregister/", {}, deregister_service},
@@ -134,7 +134,7 @@ constexpr auto route_rows = std::to_array<route_row>({
     read_row(key_path, missing_key, extent::own, index_scope::constant, {"recurse", "raw", "keys", "separator"}),
 });
 
-/// Null if Muster does not serve the path.
+/// Returns the path's route, or null if Muster does not serve it.
 const route_row* row_of(const std::string& path) {
   const auto* found = std::ranges::find_if(route_rows, [&, with_slash = path + '/'](const route_row& candidate) {
     return candidate.path.ends_with('/') ? with_slash.starts_with(candidate.path) : path == candidate.path;
@@ -157,7 +157,8 @@ bool is_neutral(std::string_view key, std::string_view value) {
 }
 
 result<void> check_parameters(const route_row& row, const arguments& given) {
-  // Consul, too, ignores `tag` and `passing` at the routes that have no use for them.
+  // Parameters that every route accepts. They include `tag` and `passing`, which Consul also ignores where they do not
+  // apply.
   constexpr auto common = std::to_array<std::string_view>(
       {"dc", "token", "index", "wait", "stale", "consistent", "leader", "cached", "pretty", "near", "max_stale",
        "merge-central-config", "segment", "relay-factor", "local-only", "tag", "passing"});
@@ -186,7 +187,7 @@ result<query> read_query(const route_row& row, const arguments& given) {
             row.extent,
             {given.name, given.target.values_of("tag"), *passing, given.target.values_of("node-meta"),
              std::string{given.value("filter")}, given.value("format") == "text", given.flag("wan").value_or(false)}};
-  if (!given.value("peer").empty()) {  // a grid has no peers
+  if (!given.value("peer").empty()) {  // Muster has no cluster peering, so the answer is empty
     out.route = "peer";
     out.write = no_instances;
     out.scope = index_scope::constant;
@@ -250,7 +251,7 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   if (row->write == nullptr) {
     out.right = api::right::register_services;
     out.is_reload = row->path == reload_path;
-    // An id may end with a slash, which the segments have lost.
+    // Restore a slash at the end of the id, which was lost when the path was split into segments.
     if (!given.name.empty() && asked.target.substr(0, asked.target.find('?')).ends_with('/')) given.name += '/';
     if (!out.is_reload) out.edit_from = std::bind_front(row->edit, std::move(given));
     return out;

@@ -16,15 +16,15 @@ inline constexpr std::string_view path_prefix = "/v1/";
 /// A request whose path and parameters are understood.
 struct routed_request {
   api::right right{api::right::read};
-  std::string token{};  ///< from the query
+  std::string token{};  ///< from the query parameter `token`
   query read{};
-  /// Empty for a read.
+  /// Builds the edit from the request's body. It is unset for a read.
   std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
   bool is_reload{false};
   std::string node_to_forget{};  ///< set for `force-leave`
 };
 
-/// The error is the answer to send.
+/// Matches a request to its route, and checks its parameters. On failure, the error is the HTTP response to send.
 [[nodiscard]] tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter);
 
 /// The value of the header `Allow` for a target that `route` has refused with 405.

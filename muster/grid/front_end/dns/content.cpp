@@ -42,7 +42,7 @@ class record_set {
     has_addresses_ = true;
     add({.type = address.is_version_4() ? record_type::a : record_type::aaaa, .address = address});
   }
-  /// Ignores a text that is neither an IP address nor a host name.
+  /// Adds an address record for an IP address, or a CNAME for a host name. Any other text is ignored.
   void add_host(const std::string& host) {
     if (const auto address = config::parse_ip_address(host)) return add_address(*address);
     if (!is_host_name(host)) return;
@@ -65,7 +65,7 @@ class record_set {
   std::set<record> aliases_;
 };
 
-/// Nothing if the instance has no port of this name.
+/// Returns the instance's port that `name` selects, or nullopt if it has no such named port.
 std::optional<std::uint16_t> port_for(const zone_name& name, const services::instance& one) {
   if (name.port.empty()) return one.port();
   for (const auto& [known, number] : ports_of(one.record->instance)) {
@@ -117,8 +117,8 @@ void add_node(record_set& records, const zone_name& name, const services::view& 
   if (!records.exists) records.exists = has_nodes_below(name.prefix, view);
 }
 
-/// The nodes with this address, or else the services that have an instance there. Muster owns no reverse zone, so it
-/// refuses an address that it does not know.
+/// Answers a reverse lookup with the nodes that have this address, or else with the services that have an instance
+/// there. Muster owns no reverse zone, so it refuses an address that it does not know.
 reply names_of_address(const config::ip_address& address, const services::view& view,
                        const config::service_settings& settings) {
   record_set records{record_type::ptr};

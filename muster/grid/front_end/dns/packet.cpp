@@ -21,7 +21,7 @@ ldns_rdf* short_field(std::uint16_t value) { return ldns_native2rdf_int16(LDNS_R
 ldns_rdf* long_field(std::uint32_t value) { return ldns_native2rdf_int32(LDNS_RDF_TYPE_INT32, value); }
 
 std::vector<ldns_rdf*> fields_of(const record& content, std::uint32_t ttl_s) {
-  constexpr std::uint32_t hour_s = 3600;  // for secondary servers, of which there are none
+  constexpr std::uint32_t hour_s = 3600;  // the SOA timers; only secondary servers would use them
   switch (content.type) {
     case record_type::srv:
       return {short_field(1), short_field(content.weight), short_field(content.port), name_field(content.target)};
@@ -43,7 +43,7 @@ std::vector<ldns_rdf*> fields_of(const record& content, std::uint32_t ttl_s) {
   }
 }
 
-/// The packet owns the new record, and that owns `owner`.
+/// Adds a record to the packet. The packet takes ownership of the record and of its name, `owner`.
 ldns_rr* add_record(ldns_pkt* packet, ldns_pkt_section section, ldns_rdf* owner, record_type type) {
   auto* added = ldns_rr_new();
   ldns_rr_set_owner(added, owner);
@@ -52,7 +52,8 @@ ldns_rr* add_record(ldns_pkt* packet, ldns_pkt_section section, ldns_rdf* owner,
   return added;
 }
 
-/// An upper bound for a record whose owner is a pointer. It is exact for addresses and SRV records.
+/// Returns an upper bound for the record's encoded size, given that its name is compressed to a pointer. It is exact
+/// for addresses and SRV records.
 std::size_t answer_bytes(const record& one) {
   constexpr std::size_t fixed_bytes = 12;
   constexpr std::size_t srv_numbers_bytes = 6;
@@ -122,7 +123,8 @@ bytes write_sections(const question& asked, const reply& content, const sections
   std::size_t size = 0;
   const auto status = ldns_pkt2wire(&wire, packet, &size);
   MUSTER_INVARIANT(status == LDNS_STATUS_OK, "a reply can be written");
-  wire[2] |= static_cast<std::uint8_t>(asked.opcode << LDNS_OPCODE_SHIFT);  // ldns has no name for most opcodes
+  // Set directly, because ldns's enum lacks most opcodes.
+  wire[2] |= static_cast<std::uint8_t>(asked.opcode << LDNS_OPCODE_SHIFT);
   bytes out{wire, wire + size};
   std::free(wire);
   return out;
@@ -162,7 +164,7 @@ question read_question(byte_view query) {
                .opcode = static_cast<std::uint8_t>(LDNS_OPCODE_WIRE(query.data())),
                .wants_recursion = LDNS_RD_WIRE(query.data()) != 0};
   if (out.opcode != LDNS_PACKET_QUERY) return {response_code::not_implemented, out.opcode};
-  // A query needs no records but its question and that of EDNS, so ldns gets no others to parse.
+  // Reject a query that has more than one question and one EDNS record, before ldns parses it.
   const auto* header = query.data();
   if (LDNS_QDCOUNT(header) != 1 || LDNS_ANCOUNT(header) + LDNS_NSCOUNT(header) != 0 || LDNS_ARCOUNT(header) > 1) {
     return out;
@@ -192,12 +194,14 @@ bytes write_reply(const question& asked, const reply& content, const reply_limit
   auto wire = write_sections(asked, content, chosen);
   if (wire.size() <= limits.bytes_max && !content.answers.empty()) {
     const auto size = select_answers(chosen, wire.size(), content, limits, first);
-    // c-ares writes a message anew, with less compression, and fails if it then exceeds 64 KiB.
+    // Add no additional records beyond 32 KiB. The resolver library c-ares re-encodes a message with less compression,
+    // and fails if the result exceeds 64 KiB.
     constexpr std::size_t additional_end_max = std::size_t{32} << 10U;
     const auto room = std::max(size, std::min(limits.bytes_max, additional_end_max)) - size;
     select_additional(chosen, room);
     wire = write_sections(asked, content, chosen);
-    // The size of an additional record depends on how far ldns compresses its name.
+    // Drop additional records until the reply fits. Their size is not known in advance, because ldns compresses their
+    // names.
     while (wire.size() > size + room && !chosen.additional.empty()) {
       chosen.additional.resize(chosen.additional.size() * room / (wire.size() - size));
       wire = write_sections(asked, content, chosen);

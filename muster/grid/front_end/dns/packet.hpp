@@ -10,7 +10,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/config/ip_network.hpp"
 
-/// DNS messages, through ldns.
+/// Reads and writes DNS messages with the library ldns.
 namespace muster::dns {
 
 enum class record_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, aaaa = 28, srv = 33, any = 255 };
@@ -43,7 +43,8 @@ struct question {
 struct record {
   record_type type{};
   std::string target{};  ///< a name: the record's value, or for an SOA its zone
-  /// For an SRV record, this goes into the additional section.
+  /// The value of an A or AAAA record. For an SRV record it is the target's address, which goes into the additional
+  /// section.
   std::optional<config::ip_address> address{};
   std::uint16_t port{0};
   std::uint16_t weight{0};
@@ -66,23 +67,23 @@ struct reply {
 /// How much of a reply is written.
 struct reply_limits {
   std::size_t bytes_max{plain_datagram_bytes};
-  /// Answers beyond these two limits are left out silently, except for the first one.
+  /// Answers beyond these two limits are omitted without setting the truncation bit. The first answer is exempt.
   std::size_t selection_bytes_max{std::numeric_limits<std::size_t>::max()};
   std::size_t selection_answers_max{std::numeric_limits<std::size_t>::max()};
 };
 
-/// `query` must have a whole header. Any such input is safe.
+/// Parses a query, which must be at least `header_bytes` long. Any content is safe.
 [[nodiscard]] question read_question(byte_view query);
 
-/// Selects answers from number `first` on and around. Of CNAME records it selects one, because a name may not have
-/// more. Sets the truncation bit if the selection does not fit. Additional records get only the room that remains, and
-/// never cause that bit (RFC 2181, section 9). The id is 0.
+/// Encodes a reply. It takes the answers starting at index `first`, and wraps around. It takes only one CNAME record,
+/// because a name may not have more. Sets the truncation bit if the selection does not fit. Additional records get only
+/// the room that remains, and never cause that bit (RFC 2181, section 9). The id is 0.
 ///
-/// `aliases` are the names that lead from the question to `content`, which is about the last of them.
+/// `aliases` is the CNAME chain from the question's name. `content` has the records of the chain's last name.
 [[nodiscard]] bytes write_reply(const question& asked, const reply& content, const reply_limits& limits = {},
                                 std::size_t first = 0, std::span<const std::string> aliases = {});
 
-/// `message` must have a whole header.
+/// Returns the number of answer records. `message` must be at least `header_bytes` long.
 [[nodiscard]] std::size_t answer_count(byte_view message);
 
 }  // namespace muster::dns

@@ -24,7 +24,7 @@ bytes with_id_of(byte_view query, bytes wire) {
   return wire;
 }
 
-/// RFC 1034, section 4.3.2, step 3a.
+/// Whether a query of this type follows CNAME records (RFC 1034, section 4.3.2, step 3a).
 bool follows_aliases(record_type type) { return type != record_type::cname && type != record_type::any; }
 
 bool reads_hosts(const zone_name& name) {
@@ -36,14 +36,17 @@ reply_limits limits_of(const question& asked, carrier over) {
       over == carrier::tcp ? stream_bytes_max
                            : std::clamp(asked.edns_bytes.value_or(0), plain_datagram_bytes, datagram_bytes_max);
   reply_limits limits{bytes_max};
-  // HAProxy discards truncated address replies and does not try TCP, so these are shortened without the truncation bit.
-  // It does use truncated SRV replies, so these keep the bit, and other clients fetch all instances over TCP. But
-  // dnsmasq empties truncated replies, so the bit is also omitted for HAProxy's default: EDNS with 512 bytes.
+  // Decide whether a reply that is too long gets the truncation bit, or is shortened silently.
+  // - Address replies are shortened silently, because HAProxy discards truncated ones and does not try TCP.
+  // - SRV replies get the bit, so that clients can fetch all instances over TCP. HAProxy accepts those.
+  // - SRV queries with EDNS and 512 bytes, HAProxy's default, are the exception. They may come through dnsmasq, which
+  //   empties truncated replies.
   const bool is_srv = asked.type == record_type::srv;
   const bool offers_no_more_room = asked.edns_bytes == plain_datagram_bytes && !asked.accepts_dnssec;
   if (!is_srv || over == carrier::tcp || offers_no_more_room) limits.selection_bytes_max = bytes_max;
-  // Recursive resolvers always set this bit (RFC 4035, section 3.2.1). BIND fails on more than 100 records of a type.
-  // Addresses must still fit into a plain datagram after the resolver has put aliases before them.
+  // Send less to recursive resolvers, which always set the DNSSEC OK bit (RFC 4035, section 3.2.1). BIND fails on more
+  // than 100 records of a type. Addresses must still fit into a plain datagram after the resolver has put aliases
+  // before them.
   if (asked.accepts_dnssec) {
     constexpr std::size_t aliases_bytes = 112;
     limits.selection_answers_max = 100;
@@ -120,7 +123,7 @@ lookups responder::find_lookups(const question& asked, const services::view& vie
 void responder::forget_unused(instant now) {
   if (now < sweep_at_) return;
   sweep_at_ = now + sweep_interval;
-  queries_.clear();  // they point into `kept_`
+  queries_.clear();  // cached queries point into `kept_`
   std::erase_if(kept_, [](const auto& entry) { return !entry.second.is_used; });
   for (auto& [key, kept] : kept_) kept.is_used = false;
 }
@@ -150,7 +153,8 @@ void responder::refresh(kept_reply& kept, record_type type, const services::view
   const bool is_node = kept.name.meaning == zone_name::kind::node;
   const auto* service = reads_hosts(kept.name) ? nullptr : choose_service(kept.name.prefix, view).service;
   const std::pair indexes{service != nullptr ? service->index : 0, view.catalog_index};
-  // Only reverse lookups and names without records depend on other services. A node has no index, so it is always read.
+  // The catalog's index matters only for reverse lookups and for names without records, because only those depend on
+  // other services. A node has no index, so its records are always rebuilt.
   const bool reads_catalog = kept.content.answers.empty() || kept.name.meaning == zone_name::kind::reverse;
   const bool is_current = reads_catalog ? kept.indexes == indexes : kept.indexes.first == indexes.first;
   if (is_current && !is_new && !is_node) return;
@@ -163,7 +167,7 @@ void responder::refresh(kept_reply& kept, record_type type, const services::view
 }
 
 const responder::kept_reply& responder::kept_for(std::string_view name, record_type type, const services::view& view) {
-  if (name.ends_with('.')) name.remove_suffix(1);  // an instance's address may have it
+  if (name.ends_with('.')) name.remove_suffix(1);  // an instance's host name may end with a dot
   return kept_for(fmt::format("name {} {}", static_cast<int>(type), name), name, type, view);
 }
 
@@ -202,14 +206,14 @@ bytes responder::follow_aliases(const question& asked, const reply& start, const
   for (const auto* content = &start; aliases.size() <= aliases_max;) {
     const auto first = random_.below(std::max<std::size_t>(content->answers.size(), 1));
     const auto* next = content->is_alias() ? &kept_for(content->answers[first].target, asked.type, view) : nullptr;
-    // The code is that of the last name within the zones (RFC 6604, section 3).
+    // Stop at the last name in Muster's zones. The reply gets that name's response code (RFC 6604, section 3).
     if (next == nullptr || next->name.meaning == zone_name::kind::foreign) {
       return write_reply(asked, *content, limits, first, aliases);
     }
     aliases.push_back(content->answers[first].target);
     content = &next->content;
   }
-  return write_reply(asked, {response_code::server_failure});  // most likely a loop
+  return write_reply(asked, {response_code::server_failure});  // too many aliases, most likely a CNAME loop
 }
 
 /// Chooses the first record of a partial SRV answer. HAProxy drops a server as soon as its record is missing, and needs

@@ -20,11 +20,12 @@ namespace muster::dns {
 
 enum class carrier : std::uint8_t { udp, tcp };
 
-/// What the answer to a query reads from a view. The names are in lower case, and need not exist.
+/// The services and nodes on which the answer to a query depends. The names are in lower case, and need not exist.
 struct lookups {
   std::set<std::string> services{};
   std::set<std::string> nodes{};
-  std::set<muster::services::wake_request> asleep{};  ///< the answer has no instance until one of these has started
+  /// on-demand services that must start before the answer has an instance.
+  std::set<muster::services::wake_request> asleep{};
 
   friend bool operator==(const lookups&, const lookups&) = default;
 };
@@ -37,12 +38,13 @@ struct lookups {
 
 /// Answers DNS queries from the `services::view`. It never recurses. Sans-IO, and owned by one thread.
 ///
-/// It keeps replies, and notices a change by a service's `index` and the view's `catalog_index`.
+/// It caches replies, and detects outdated ones by a service's `index` and the view's `catalog_index`.
 class responder {
  public:
   responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
 
-  /// `view` is null while the replica does not serve. Returns no bytes if the input is not a query. Any input is safe.
+  /// Returns the reply to a query. `view` is null while the replica does not serve. Returns no bytes if the input is
+  /// not a query. Any input is safe.
   [[nodiscard]] bytes answer(byte_view query, const config::ip_address& sender, carrier over,
                              const services::view* view);
 
@@ -62,9 +64,10 @@ class responder {
   /// A cached reply. Encoding a reply costs far more than sending it.
   struct kept_reply {
     zone_name name{};
-    std::pair<std::uint64_t, std::uint64_t> indexes{};  ///< of the service and the catalog, when `content` was made
+    /// The service's index and the catalog's, when `content` was built.
+    std::pair<std::uint64_t, std::uint64_t> indexes{};
     reply content{};
-    std::vector<bytes> by_first{};  ///< by the number of the first answer; written on demand
+    std::vector<bytes> by_first{};  ///< the encoded reply for each rotation of the answers; built on demand
     std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_sender`
     bool is_used{false};                                             ///< since the last sweep
   };
@@ -73,13 +76,13 @@ class responder {
   struct kept_query {
     question asked{};
     std::array<kept_reply*, 2> replies{};       ///< by `carrier`; null until it is needed
-    std::optional<std::uint64_t> view_index{};  ///< of the view for which `reads` holds
+    std::optional<std::uint64_t> view_index{};  ///< the index of the view from which `reads` was computed
     lookups reads{};
   };
 
   [[nodiscard]] kept_query& kept_query_for(byte_view query);
   [[nodiscard]] lookups find_lookups(const question& asked, const services::view& view);
-  /// Brings the entry up to date, or makes it.
+  /// Returns the cached reply for `key`, after creating or refreshing it as needed.
   [[nodiscard]] kept_reply& kept_for(std::string key, std::string_view name, record_type type,
                                      const services::view& view);
   [[nodiscard]] const kept_reply& kept_for(std::string_view name, record_type type, const services::view& view);
@@ -98,7 +101,7 @@ class responder {
   std::unordered_map<std::string, kept_query> queries_;
   instant sweep_at_{};
   std::string query_key_;         ///< a buffer that is reused to avoid allocations
-  std::size_t written_bytes_{0};  ///< since both maps were cleared
+  std::size_t written_bytes_{0};  ///< an estimate of the bytes cached since both maps were last cleared
 };
 
 }  // namespace muster::dns

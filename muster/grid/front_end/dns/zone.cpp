@@ -83,7 +83,7 @@ std::optional<zone_name> interpret_reverse(std::string_view name) {
 
 service_choice choose_service(std::string_view prefix, const services::view& view) {
   if (const auto split = protocol_position(prefix); split != prefix.npos) {
-    const std::string tag{prefix.substr(split + 2)};  // RFC 2782 has the protocol here
+    const std::string tag{prefix.substr(split + 2)};  // the tag takes the place of RFC 2782's protocol
     return {view.find(prefix.substr(1, split - 1)), tag == "tcp" ? std::vector<std::string>{} : std::vector{tag}};
   }
   if (const auto* whole = view.find(prefix)) return {whole};
@@ -104,7 +104,7 @@ std::vector<std::string_view> service_names_in(std::string_view prefix, const se
 
 bool has_services_below(std::string_view prefix, const services::view& view) {
   const auto split = prefix.rfind("._");
-  if (split == prefix.npos && prefix.starts_with('_')) return true;  // `_TAG`, for any tag
+  if (split == prefix.npos && prefix.starts_with('_')) return true;  // any `_TAG` may have a `_NAME._TAG` below it
   const auto is_parent = [&](std::string_view name) {
     return has_names_below(name, view.by_name) || has_names_below(name, view.outlines);
   };

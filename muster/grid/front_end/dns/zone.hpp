@@ -20,7 +20,7 @@ struct zone_name {
     address,
     service,
     node,
-    reverse,  ///< it asks for the names of `address`
+    reverse,  ///< a reverse lookup of `address`
   };
   kind meaning{kind::foreign};
   std::string domain{};
@@ -30,7 +30,7 @@ struct zone_name {
   bool wants_nearest{false};
 };
 
-/// `name` has no last dot.
+/// Determines what a DNS name refers to. `name` must not have a trailing dot.
 [[nodiscard]] zone_name interpret(std::string_view name, const config::service_settings& settings);
 
 /// Reads a name below `in-addr.arpa` or `ip6.arpa`. Returns nothing unless it stands for one whole address.
@@ -41,14 +41,16 @@ struct service_choice {
   std::vector<std::string> tags{};
 };
 
-/// The ids of Ice adapters have dots, so the longest name of an existing service wins over a tag.
+/// Splits `prefix` into an optional tag and a service. Service names may contain dots, as Ice adapter ids do, so the
+/// longest name of an existing service wins.
 [[nodiscard]] service_choice choose_service(std::string_view prefix, const services::view& view);
 
-/// The names that `choose_service` tries, up to the first one that exists, if only as an outline.
+/// Returns the names that `choose_service` tries, up to the first that exists. A service also counts if only its
+/// outline (name and tags) is known.
 [[nodiscard]] std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view);
 
-/// Whether longer names of services end in `prefix`. Then it exists even without records, because NXDOMAIN would deny
-/// those names too (RFC 8020). The time is linear in the number of services.
+/// Whether longer names of services end in `prefix`. If so, `prefix` must count as existing even without records,
+/// because NXDOMAIN would deny those names too (RFC 8020). The time is linear in the number of services.
 [[nodiscard]] bool has_services_below(std::string_view prefix, const services::view& view);
 [[nodiscard]] bool has_nodes_below(std::string_view prefix, const services::view& view);
 
@@ -59,7 +61,7 @@ struct service_choice {
 [[nodiscard]] std::string name_of(const config::ip_address& address, std::string_view datacenter,
                                   std::string_view domain);
 
-/// The 4 or 16 bytes.
+/// Returns the 4 bytes of an IPv4 address, or the 16 bytes of an IPv6 address.
 [[nodiscard]] byte_view short_form(const config::ip_address& address);
 
 }  // namespace muster::dns

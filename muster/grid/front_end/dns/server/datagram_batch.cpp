@@ -18,7 +18,8 @@ msghdr header_for(return_path& path, iovec& data) {
   return message;
 }
 
-/// Routing chooses the interface, which need not be the one on which the query came in.
+/// Clears the interface index in the control message, so that routing chooses the reply's interface. It may differ from
+/// the one on which the query arrived.
 void clear_interface(const msghdr& message) {
   auto* control = CMSG_FIRSTHDR(&message);
   if (control == nullptr) return;

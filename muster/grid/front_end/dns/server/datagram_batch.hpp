@@ -12,26 +12,26 @@ namespace muster::os {
 
 inline constexpr std::size_t query_bytes_max = 1500;
 
-/// The way back to the sender of a datagram.
+/// The addresses for a reply to a datagram: its sender, and the local address at which it arrived.
 struct return_path {
   boost::asio::ip::udp::endpoint sender;
   alignas(cmsghdr) std::array<char, 64> own_address{};
   std::size_t own_address_bytes{own_address.size()};
 };
 
-/// Receives and sends many datagrams with one system call. It never blocks. Internal to this folder.
+/// Receives and sends many datagrams with one system call. It never blocks. Internal to this directory.
 class datagram_batch {
  public:
   static constexpr std::size_t size_max = 32;
 
-  /// Returns how many it has received. They are valid until the next call.
+  /// Receives a batch of datagrams, and returns their number. They are valid until the next call.
   [[nodiscard]] std::size_t receive(int socket);
   [[nodiscard]] byte_view query(std::size_t number) const { return {queries_.at(number).data(), sizes_.at(number)}; }
   [[nodiscard]] const return_path& path(std::size_t number) const { return paths_.at(number); }
 
-  /// No bytes mean no reply.
+  /// Queues a reply for `send_replies`. An empty reply is not sent.
   void add_reply(const return_path& path, bytes reply);
-  /// A reply that the kernel refuses is lost.
+  /// Sends the queued replies. A reply that the kernel rejects is dropped.
   void send_replies(int socket);
 
  private:

@@ -8,7 +8,7 @@
 namespace muster::dns {
 namespace {
 
-/// Resolvers give up after five seconds.
+/// How long a query may wait. It is less than the five seconds after which resolvers give up.
 constexpr duration dns_wait_max = std::chrono::seconds{3};
 constexpr duration dns_wake_interval = std::chrono::milliseconds{100};
 
@@ -16,8 +16,8 @@ constexpr duration dns_wake_interval = std::chrono::milliseconds{100};
 
 dns_front_end::dns_front_end(const config::service_settings& settings, ports backend)
     : backend_{std::move(backend)},
-      prompt_zone_{settings, os::entropy_seed()},
-      late_zone_{settings, os::entropy_seed()} {
+      immediate_responder_{settings, os::entropy_seed()},
+      deferred_responder_{settings, os::entropy_seed()} {
   strand_.at_turn_end([this] { turn(); });
 }
 
@@ -34,8 +34,8 @@ result<std::unique_ptr<os::dns_server>> dns_front_end::listen(const config::dns_
 bytes dns_front_end::take(byte_view query, const config::ip_address& sender, bool is_stream,
                           const os::dns_server::postponer& postpone) {
   const auto over = is_stream ? carrier::tcp : carrier::udp;
-  std::set<services::wake_request> asleep;  // the strand finds these again, and starts each once for all queries
-  if (auto reply = answer(prompt_zone_, {query, sender, over}, asleep)) return *std::move(reply);
+  std::set<services::wake_request> asleep;  // unused here: `turn` starts each service once for all waiting queries
+  if (auto reply = answer(immediate_responder_, {query, sender, over}, asleep)) return *std::move(reply);
   auto late = postpone();
   if (!late) return server_failure(query);
   waiting_query entry{{query.begin(), query.end()}, sender, over, std::move(late), strand_.now() + dns_wait_max};
@@ -68,7 +68,7 @@ void dns_front_end::turn() {
   has_waiting_ = !waiting_.empty();
   std::set<services::wake_request> asleep;
   std::erase_if(waiting_, [&](const waiting_query& one) {
-    auto reply = answer(late_zone_, {one.query, one.sender, one.over}, asleep);
+    auto reply = answer(deferred_responder_, {one.query, one.sender, one.over}, asleep);
     if (!reply && strand_.now() < one.deadline) return false;
     one.reply(reply ? *std::move(reply) : server_failure(one.query));
     return true;

@@ -12,18 +12,19 @@
 
 namespace muster::dns {
 
-/// Answers DNS queries, at a replica or at an agent. A query waits while an agent fetches its service, or while a
-/// sleeping service starts. After three seconds it gets SERVFAIL, which resolvers retry.
+/// Answers DNS queries, at a replica or at an agent. A query waits while an agent fetches its service, or while an
+/// on-demand service starts. After three seconds it gets SERVFAIL, which resolvers retry.
 class dns_front_end {
  public:
-  /// Tells which names of a view the answer to one query reads.
+  /// Returns the services and nodes that one query needs from the given view.
   using lookup_source = std::function<const lookups&(const services::view&)>;
-  /// Both of the front end's threads call these. They must not block.
+  /// Both of the front end's threads call these functions. They must not block.
   struct ports {
     /// Returns a view that covers these names, or null if one is being fetched. Fails if none can be fetched.
     std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
     std::function<void(const services::wake_request&)> start_service;
-    /// While this is true, a name without an answer is a failure, so that the resolver asks another server.
+    /// Whether the data may be stale. If so, a negative answer becomes SERVFAIL, so that the resolver asks another
+    /// server.
     std::function<bool()> is_outdated{[] { return false; }};
   };
 
@@ -32,7 +33,7 @@ class dns_front_end {
   dns_front_end& operator=(const dns_front_end&) = delete;
   ~dns_front_end() { stop(); }
 
-  /// The server must end before the front end does.
+  /// Opens the DNS port. Destroy the returned server before this front end.
   [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted,
                                                                os::full_port_log log,
                                                                os::passed_sockets* inherited = nullptr);
@@ -56,14 +57,14 @@ class dns_front_end {
 
   [[nodiscard]] bytes take(byte_view query, const config::ip_address& sender, bool is_stream,
                            const os::dns_server::postponer& postpone);
-  /// Returns nothing if the query must wait, and adds the services that must start for it to `asleep`.
+  /// Returns the reply, or nullopt if the query must wait. Adds any on-demand services that it waits for to `asleep`.
   [[nodiscard]] std::optional<bytes> answer(responder& zone, const question& asked,
                                             std::set<services::wake_request>& asleep) const;
   void turn();
 
   const ports backend_;
-  responder prompt_zone_;  ///< belongs to the server's thread
-  responder late_zone_;    ///< belongs to `strand_`, like `waiting_`
+  responder immediate_responder_;  ///< used only on the server's thread
+  responder deferred_responder_;   ///< used only on `strand_`, like `waiting_`
   std::vector<waiting_query> waiting_;
   std::atomic<bool> has_waiting_{false};
   os::strand strand_{{.name = "dns waiting"}};

@@ -46,7 +46,7 @@ class dns_dispatcher {
   dns_dispatcher& operator=(const dns_dispatcher&) = delete;
   ~dns_dispatcher() { inbox_->close(); }
 
-  /// Calls `send` once on this thread, now or later. No bytes mean no reply.
+  /// Runs the handler, and calls `send` once on this thread, now or later. Empty bytes mean that there is no reply.
   template <typename Send>
   void dispatch(byte_view query, const config::ip_address& sender, bool is_stream, Send send) {
     bool waits = false;
@@ -90,7 +90,7 @@ class dns_stream;
 /// What the connections of a server share.
 struct stream_pool {
   std::set<dns_stream*> open;
-  /// Set once the server hands over. A connection leaves its socket here when it awaits a query.
+  /// The sockets for the next process; set once a reload begins. Each connection moves its socket here when it is idle.
   std::optional<std::vector<file_descriptor>> handed_over;
 };
 
@@ -160,7 +160,7 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
 
 class asio_dns_server final : public dns_server {
  public:
-  /// Throws `system_error`.
+  /// Throws `system_error` if the host cannot be resolved or a socket cannot be opened.
   asio_dns_server(const options& settings, handler answer)
       : networks_{settings.stream_networks},
         log_{settings.log},
@@ -175,13 +175,14 @@ class asio_dns_server final : public dns_server {
     const udp::endpoint own{wanted.address(), port_};
     auto bound = inherited.take_bound(SOCK_DGRAM, own.data(), own.size());
     datagrams_ = bound ? udp::socket{context_, own.protocol(), bound.release()} : udp::socket{context_, own};
-    // The buffer holds the queries that arrive during a reload. The kernel's `rmem_max` limits its size.
+    // Enlarge the receive buffer, which holds the queries that arrive during a reload. The kernel's `rmem_max` limits
+    // its size.
     datagrams_.set_option(udp::socket::receive_buffer_size{datagram_buffer_bytes});
     for (auto& connection : inherited.take_connections(port_)) {
       start_stream({context_, wanted.protocol(), connection.release()});
     }
     if (wanted.address().is_unspecified()) {
-      // A reply must come from the address that was asked. So each query brings that address along.
+      // Have the kernel report each query's destination address, because the reply must be sent from that address.
       const int on = 1;
       const bool is_short = wanted.address().is_v4();
       ::setsockopt(datagrams_.native_handle(), is_short ? IPPROTO_IP : IPPROTO_IPV6,
@@ -208,7 +209,8 @@ class asio_dns_server final : public dns_server {
   }
 
  private:
-  /// Waits before the first check, because a connection may have been accepted but not yet started.
+  /// Stops the thread once all queries are answered, or at the deadline. Pauses before the first check, because a
+  /// connection may have been accepted but not yet started.
   void await_answers(std::chrono::steady_clock::time_point deadline) {
     retry_timer_.expires_after(std::chrono::milliseconds{2});
     retry_timer_.async_wait([this, deadline](error_code) {
@@ -240,7 +242,7 @@ class asio_dns_server final : public dns_server {
   void await_datagrams() {
     datagrams_.async_wait(udp::socket::wait_read, [this](error_code) {
       if (streams_.handed_over) return;
-      constexpr int batches_max = 16;  // then the connections get their turn
+      constexpr int batches_max = 16;  // a limit, so that UDP cannot starve the TCP connections
       for (int count = 0; count < batches_max && answer_datagrams();) ++count;
       await_datagrams();
     });
@@ -272,7 +274,7 @@ class asio_dns_server final : public dns_server {
   tcp::acceptor acceptor_{context_};
   udp::socket datagrams_{context_};
   asio::steady_timer retry_timer_{context_};
-  dns_dispatcher dispatcher_;  ///< it holds connections, so it ends before `context_`
+  dns_dispatcher dispatcher_;  ///< holds sockets, so it must be destroyed before `context_`
   std::jthread thread_;
 };
 

@@ -18,14 +18,16 @@ namespace muster::os {
 /// The sockets of a DNS server, for UDP and TCP, with one thread of its own.
 class dns_server {
  public:
-  /// Sends the reply to a query that waits. Any thread may call it, also after the server has ended, and it does not
+  /// Sends the reply to a query that waits. Any thread may call it, even after the server is destroyed, and it does not
   /// block. Only the first call counts. The query waits until then, or until the last copy is destroyed.
   using late_reply = std::function<void(bytes)>;
-  /// Lets the current query wait. Returns an empty function if `waiting_max` queries wait already.
+  /// Postpones the reply to the current query. Returns an empty function if `waiting_max` queries are already waiting.
   using postponer = std::function<late_reply()>;
-  /// Called on the server's thread. No bytes mean no reply. It may call `postpone`, once and before it returns. If that
-  /// succeeds, its result is ignored. `query` is valid only during the call. On a connection, later queries wait behind
-  /// this one, and it closes after 10 s.
+  /// Returns the reply to a query, or no bytes to send none. It runs on the server's thread, and `query` is valid only
+  /// during the call.
+  ///
+  /// To reply later, call `postpone` once before returning. If that succeeds, the handler's return value is ignored.
+  /// Over TCP, later queries wait behind a postponed one, and the connection closes after 10 s.
   using handler = std::function<bytes(byte_view query, const config::ip_address& sender, bool is_stream,
                                       const postponer& postpone)>;
 
@@ -38,7 +40,7 @@ class dns_server {
     full_port_log log{};
   };
 
-  /// Fails with `unavailable`.
+  /// Opens the sockets and starts the thread. Fails with `unavailable` if the address cannot be opened.
   [[nodiscard]] static result<std::unique_ptr<dns_server>> start(const options& settings, handler answer);
 
   dns_server(const dns_server&) = delete;
